@@ -5,6 +5,7 @@ import { redactArguments, redactUrls } from "./redact.ts";
 test("the value of a secret flag is redacted in every form", () => {
   for (const [given, shown] of [
     ["--discovery-password=a=b --name=m", "--discovery-password=xxxxx --name=m"],
+    ["--backup-recipients=age1a,AGE-SECRET-KEY-1A", "--backup-recipients=age1a,xxxxx"],
     ["-discovery-password a --name secret m", "-discovery-password xxxxx --name secret m"],
     ["--discovery-password --password=a --name m", "--discovery-password xxxxx --name m"],
     ["--backup-url s3://id:a@bucket", "--backup-url s3://xxxxx@bucket"],

@@ -4,6 +4,8 @@ const REDACTED = "xxxxx";
 
 /** Also matches misspelled flags, and those of an application that embeds a member. */
 const SECRET_FLAG = /^(--?[^=]*(?:passw|secret|credential)[^=]*)(=.*)?$/is;
+/** It is easily mistaken for the public key. */
+const AGE_PRIVATE_KEY = /AGE-SECRET-KEY-\w+/gi;
 /** Tokens and keys are secret only among unknown names: our own are cluster names and paths. */
 const SECRET_VARIABLE = /passw|secret|credential|token|key$/i;
 /**
@@ -25,13 +27,13 @@ export function redactArguments(words: readonly string[]): string[] {
     const isValue = isSecret;
     isSecret = flag !== undefined && value === undefined;
     if (isValue) return REDACTED;
-    return value === undefined ? redactUrls(word) : `${flag}=${REDACTED}`;
+    return value === undefined ? redactUrls(word).replace(AGE_PRIVATE_KEY, REDACTED) : `${flag}=${REDACTED}`;
   });
 }
 
 /** The value of an environment variable that is not a known flag, as it may be shown. */
 export function redactVariable(name: string, value: string): string {
-  return SECRET_VARIABLE.test(name) ? REDACTED : redactUrls(value);
+  return SECRET_VARIABLE.test(name) ? REDACTED : redactUrls(value).replace(AGE_PRIVATE_KEY, REDACTED);
 }
 
 /** The value of a flag, as it may be shown. */

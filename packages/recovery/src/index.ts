@@ -11,6 +11,7 @@ export {
   adopt,
   initialize,
   prunablePaths,
+  rebuildHead,
   removePaths,
   requestSnapshot,
   timelinePaths,

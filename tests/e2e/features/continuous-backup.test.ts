@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { randomBytes, randomInt } from "node:crypto";
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
@@ -141,6 +141,19 @@ test("the WAL proves a timeline after a crash, and commands cross the gap", asyn
     changes.map(({ revision }) => revision),
     [2, 23],
   );
+});
+
+test("a time is rejected if the next writes were uploaded only after a restart", async (t) => {
+  const url = join(scratch(), "backup");
+  const member = await memberOf(t, url);
+  await archived(member, await put(member, "early"));
+  renameSync(url, `${url}.away`);
+  const revision = await put(member, "pending");
+  const time = `--time=${new Date().toISOString()}`;
+  await member.end();
+  renameSync(`${url}.away`, url);
+  await archived(await member.start(), revision);
+  await assert.rejects(backup("restore", url, join(scratch(), "out.db"), time), /their times are unknown/);
 });
 
 test("nobody adds a write without the secret, and a new key restores without the old one", async (t) => {

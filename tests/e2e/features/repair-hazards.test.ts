@@ -1,9 +1,18 @@
 /** Repairs in which a plausible source is wrong, or more than the database has gone wrong. */
 import assert from "node:assert/strict";
-import { cpSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { Cluster, etcdctl, eventually, Member, mustRun, ours, scratch } from "@etcd-ts/harness";
+import { Cluster, etcdctl, eventually, Member, mustRun, ours, scratch, upstreamOf } from "@etcd-ts/harness";
 import { newLocation } from "../../fixtures/backup-calls.ts";
 import { changeValue, databaseOf, editDatabase } from "../../fixtures/database-damage.ts";
 import { call, put } from "../../fixtures/retrying-calls.ts";
@@ -146,4 +155,18 @@ test("a repair by root leaves the files to their owner", { skip: process.getuid?
     const { uid, gid } = statSync(join(member.dataDir, name));
     assert.deepEqual([name, uid, gid], [name, 1234, 5678]);
   }
+});
+
+test("a WAL that an earlier release has applied under other rules is not taken for the same state", {
+  skip: !existsSync(upstreamOf("3.4")) && "3.4 is not installed",
+}, async (t) => {
+  const member = await Member.startIn(t, { program: upstreamOf("3.4") });
+  // 3.4 hashes a password when it applies the entry, and later releases before they propose it.
+  await etcdctl(member, "user", "add", "root:password");
+  await fill(member, "key", 20);
+  await member.stop();
+  await etcdctl(await member.start(ours("etcd")), "defrag");
+  await member.stop();
+  changeValue(member, "key-1;", "KEY-1;");
+  await assert.rejects(repair(member), /other data in bucket "authUsers".*--trust-source/);
 });

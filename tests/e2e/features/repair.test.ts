@@ -92,7 +92,7 @@ test("a member with a changed value exits with the next command, which loses no 
   damage(member);
   const damaged = readFileSync(databaseOf(member));
   await assertExits(member, /snap\/db: page \d+ at offset \d+ is damaged.*etcdutl repair --data-dir/);
-  assert.match(await repair(member, "--dry-run"), /Apply entries 1 to \d+ of the WAL.*Nothing was changed/s);
+  assert.match(await repair(member, "--dry-run"), /Apply entries 1 to \d+ of the WAL.*was not changed/s);
   assert.ok(readFileSync(databaseOf(member)).equals(damaged));
   await runAdvised(member.log, "etcdutl repair");
   assert.ok(readFileSync(join(member.dataDir, "member/db.damaged.1")).equals(damaged));
@@ -203,7 +203,7 @@ test("two of three members are not repaired without an operator, and one is", as
   await Promise.all([m1, m2].map((member) => assertExits(member, /not repaired: the leader: none has sent/)));
   await assert.rejects(
     repair(m1, `--from-peer=${m3.clientUrl}`),
-    /have not committed a new entry.*--accept-data-loss/,
+    /m2.* has not confirmed a new entry.*Start all other voters.*--accept-data-loss/,
   );
   await repair(m1, `--from-peer=${m3.clientUrl}`, "--accept-data-loss");
   await assertHas(await m1.start(), 30);
@@ -212,8 +212,10 @@ test("two of three members are not repaired without an operator, and one is", as
   await m2.stop();
   damage(m2);
   await assertExits(m2, /already repaired/);
-  const next = await runAdvised(m2.log, "etcdutl repair").catch((error) => error.message);
-  assert.match(await runAdvised(next, "etcdutl repair"), /kept\? Yes/);
+  assert.match(await runAdvised(m2.log, "etcdutl repair"), /kept\? Yes/);
+  damage(m2);
+  const error = await repair(m2, `--from-backup=${await newLocation()}`).catch(String);
+  assert.match(await runAdvised(error, "etcdutl repair"), /kept\? Yes/);
   await assertHas(await m2.start(), 30);
   assert.equal(await etcdctl(m3, "member", "list"), before);
 });

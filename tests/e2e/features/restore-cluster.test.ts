@@ -151,7 +151,8 @@ test("a member waits for a late data volume, also after a restore", async (t) =>
   );
   for (const name of readdirSync(timeline)) if (name.includes(".gz")) rmSync(join(timeline, name));
   rmSync(join(url, "head"));
-  await backup("init", url);
+  await assert.rejects(backup("init", url), /add --rebuild-head/);
+  await backup("init", url, "--rebuild-head");
   await mountLate("has already been restored");
   assert.deepEqual(await stateOf(member), { revision: BUMP + 3, keys: "ab" });
 });
@@ -192,6 +193,17 @@ test("a consent is for the listed members, and is void once the old cluster has 
   await assert.rejects(backup("restore-cluster", url), /several timelines fit/);
   await backup("prune", url, `--remove-timeline=${(await backup("list", url)).at(-1).timeline}`);
   assert.equal((await backup("restore-cluster", url)).revision, 4);
+});
+
+test("a dry run gives no consent, and the printed command withdraws one", async (t) => {
+  const { url, members } = await backedUp(t, 1);
+  const [member] = members;
+  await destroy(member);
+  const restoreCluster = (...flags: string[]) =>
+    mustRun(ours("etcdutl"), ["backup", "restore-cluster", url, ...flags]);
+  await runAdvised(await restoreCluster(), "etcdutl backup prune");
+  await restoreCluster("--dry-run");
+  await assertWaits(member, "this member has no data");
 });
 
 test("a member without a WAL does not start over its files, or without seeing the storage", async (t) => {

@@ -97,7 +97,12 @@ describe("the self-contained archive", { skip: withoutFiles(NEWEST_LTS_NODE) }, 
     test(`three members serve with TLS and DNS names, back up and stop: ${system}`, { skip }, async () => {
       const { code, stdout, stderr } = await runInSandbox(scenario(archive, prepareRoot));
       assert.equal(code, 0, stdout + stderr);
-      for (const expected of [/^OK$/m, /^variables of the loader: \[\]$/m, /Restorable: revisions 1 to 2 /, /<script/])
+      for (const expected of [
+        /^OK$/m,
+        /^variables of the loader: \[\]$/m,
+        /Restorable: revisions 1 to 2 /,
+        /<script/,
+      ])
         assert.match(stdout, expected);
       assert.doesNotMatch(stdout, /^foreign:/m);
       assert.equal(stdout.match(/^stopped with 0$/gm)?.length, 3);

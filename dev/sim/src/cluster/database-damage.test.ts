@@ -180,5 +180,5 @@ test("a leader gives no proof while another voter is silent", () => {
   assert.equal(evidence(), undefined);
   const newEntryIndex = run.leader.simulated.member!.committed.index;
   const source = peerSource(run.leader, { newEntryIndex });
-  assert.throws(() => repairIfDamaged(victim!, source, NO_OVERRIDES), /was not seen in term/);
+  assert.throws(() => repairIfDamaged(victim!, source, NO_OVERRIDES), /has not confirmed a new entry/);
 });

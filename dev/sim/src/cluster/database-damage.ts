@@ -80,8 +80,9 @@ export class DatabaseDamage {
     const copies = [...(this.copies.get(member) ?? []), usedPages(disk)];
     this.copies.set(member, copies);
     const before = logEndOf(disk);
-    damageDatabase(disk, random, copies);
-    const undoWalDamage = random.below(2) === 0 ? damageWal(disk, random, hasOtherVoters) : undefined;
+    const isIndexLost = damageDatabase(disk, random, copies);
+    const undoWalDamage =
+      random.below(2) === 0 ? damageWal(disk, random, { hasOtherVoters, isIndexLost }) : undefined;
     this.counts.add(undoWalDamage ? "damaged disks" : "damaged databases");
     if (random.below(2) === 0) member.armPowerCut(random.below(CHANGES_BEFORE_POWER_CUT_MAX));
     const incident = { before, undoWalDamage, rejections: 0 };
@@ -144,8 +145,10 @@ export function repairIfDamaged(
   if (!walExists(disk, DIRECTORY.wal)) return undefined;
   const repair = Repair.open(disk, DIRECTORY, WAL_OPTIONS)!;
   try {
-    const plan = damageIn(repair) === undefined ? undefined : repair.plan(source(repair), overrides);
-    if (plan !== undefined) repair.install(plan, { heartbeatMs: 100, electionMs: 1000, learnersMax: 1 });
+    const settings = { heartbeatMs: 100, electionMs: 1000, learnersMax: 1 };
+    const plan =
+      damageIn(repair) === undefined ? undefined : repair.plan(source(repair), overrides, settings);
+    if (plan !== undefined) repair.install(plan);
     repair.close();
     return plan?.step;
   } catch (error) {

@@ -9,17 +9,22 @@ import { damageOne } from "./damage.ts";
 
 const SECTOR_BYTES = 512;
 
-/** `earlier` are former contents of the file, and the last one is the present. */
-export function damageDatabase(disk: FaultyDisk, random: Random, earlier: readonly Uint8Array[]): void {
+/**
+ * `earlier` are former contents of the file, and the last one is the present. Returns whether the
+ * consistent index is certain to be lost.
+ */
+export function damageDatabase(disk: FaultyDisk, random: Random, earlier: readonly Uint8Array[]): boolean {
   const bytes = Buffer.from(earlier.at(-1)!);
   const kind = random.below(4);
-  // The first hides the consistent index, and the second leaves it readable.
-  if (kind === 0) return disk.writeFile(DIRECTORY.database, bytes.fill(0, 0, 2 * PAGE_BYTES_DEFAULT));
-  if (kind === 1 && bytes.includes("value of"))
-    return disk.writeFile(
-      DIRECTORY.database,
-      Buffer.from(bytes.toString("latin1").replaceAll("value of", "value 0f"), "latin1"),
-    );
+  if (kind === 0) {
+    disk.writeFile(DIRECTORY.database, bytes.fill(0, 0, 2 * PAGE_BYTES_DEFAULT));
+    return true;
+  }
+  if (kind === 1 && bytes.includes("value of")) {
+    const changed = bytes.toString("latin1").replaceAll("value of", "value 0f");
+    disk.writeFile(DIRECTORY.database, Buffer.from(changed, "latin1"));
+    return false;
+  }
   // Only the file is damaged, and the disk's own faults do not apply to that.
   const scratch = disk.fork({ capacityBytes: Number.POSITIVE_INFINITY });
   scratch.writeFile("/scratch/db", earlier.at(-1)!);
@@ -28,6 +33,7 @@ export function damageDatabase(disk: FaultyDisk, random: Random, earlier: readon
     DIRECTORY.database,
     scratch.exists("/scratch/db") ? scratch.readFile("/scratch/db") : new Uint8Array(),
   );
+  return false;
 }
 
 /**
@@ -40,7 +46,7 @@ export function damageDatabase(disk: FaultyDisk, random: Random, earlier: readon
 export function damageWal(
   disk: FaultyDisk,
   random: Random,
-  hasOtherVoters: boolean,
+  { hasOtherVoters, isIndexLost }: { hasOtherVoters: boolean; isIndexLost: boolean },
 ): (() => void) | undefined {
   const path = `${DIRECTORY.wal}/${disk.list(DIRECTORY.wal).findLast((name) => name.endsWith(".wal"))}`;
   const intact = disk.readFile(path);
@@ -49,22 +55,18 @@ export function damageWal(
   const isEnd = random.below(2) === 0;
   const start = SECTOR_BYTES * (sectors - 1 - random.below(Math.min(sectors - 1, isEnd ? 4 : sectors)));
   const damaged = intact.slice().fill(0, start, isEnd ? intact.length : start + SECTOR_BYTES);
-  const trial = disk.fork();
-  trial.writeFile(path, damaged);
-  if (leavesNoTrace(trial, hasOtherVoters)) return undefined;
+  // The repair's own evidence is not asked, or a bug in it would withhold the fault that shows it.
+  const hasLaterBytes = damaged.findLastIndex((byte) => byte !== 0) > start;
+  if (!isIndexLost && !((hasOtherVoters || hasLaterBytes) && looksDamaged(disk.fork()))) return undefined;
   disk.writeFile(path, damaged);
   return () => disk.writeFile(path, intact);
 }
 
-function leavesNoTrace(disk: FaultyDisk, hasOtherVoters: boolean): boolean {
+function looksDamaged(disk: FaultyDisk): boolean {
   try {
-    const repair = Repair.open(disk, DIRECTORY, WAL_OPTIONS)!;
-    const { databaseIndex, hasBytesAfterEnd } = repair.evidence;
-    return (
-      damageIn(repair) === undefined || (!hasOtherVoters && databaseIndex !== undefined && !hasBytesAfterEnd)
-    );
+    return damageIn(Repair.open(disk, DIRECTORY, WAL_OPTIONS)!) !== undefined;
   } catch (error) {
-    if (error instanceof WalError) return false;
+    if (error instanceof WalError) return true;
     throw error;
   }
 }

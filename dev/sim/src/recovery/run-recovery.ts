@@ -171,8 +171,9 @@ class RecoveryRun implements World {
     this.clone = undefined;
     await this.inject("all volumes lost");
     await this.rounds(3 * RESTART_ROUNDS);
-    if (this.isLost && !this.mayRefuse) this.faults.push("without a fault, a lost cluster was not restored");
-    this.checkServed();
+    const serves = this.checkServed();
+    if ((this.isLost || !serves) && !this.mayRefuse && this.faults.length === 0)
+      this.faults.push("without a fault, a lost cluster was not restored");
   }
 
   // ---- what goes on all the time ----------------------------------------------------------------
@@ -269,13 +270,15 @@ class RecoveryRun implements World {
 
   // ---- the invariants ---------------------------------------------------------------------------
 
-  private checkServed(): void {
+  /** Returns whether the cluster serves. */
+  private checkServed(): boolean {
     const { site, decisions } = this;
     const missing = site.missing([...site.acknowledged.keys()]);
     decisions.add(`checked: ${missing ? "a cluster that serves" : "nothing, since the cluster is down"}`);
-    if (!missing?.length) return;
+    if (!missing?.length) return missing !== undefined;
     const kind = site.acknowledged.get(missing[0]!) === 0 ? "archived before the restore" : "acknowledged";
     this.faults.push(`the cluster serves without ${missing.length} writes that were ${kind}`);
+    return true;
   }
 
   private checkRemoval(removed: ReadonlyMap<string, Buffer>): void {
@@ -360,9 +363,10 @@ class RecoveryRun implements World {
     if (!walExists(disk, DIRECTORY.wal) || site.beforeDamage.has(member)) return;
     site.beforeDamage.set(member, logEndOf(disk));
     // Without checksums, damage would be one more corruption that nothing can find.
-    if (member === this.corruptMember) disk.writeFile(DIRECTORY.database, new Uint8Array(8192));
-    else damageDatabase(disk, random, [usedPages(disk)]);
-    if (includesWal) damageWal(disk, random, this.size > 1);
+    const isCorrupt = member === this.corruptMember;
+    if (isCorrupt) disk.writeFile(DIRECTORY.database, new Uint8Array(8192));
+    const isIndexLost = isCorrupt || damageDatabase(disk, random, [usedPages(disk)]);
+    if (includesWal) damageWal(disk, random, { hasOtherVoters: this.size > 1, isIndexLost });
   }
 
   /** A minority misses writes. Then all stop, a disk is damaged, and the leader starts last. */

@@ -1,6 +1,6 @@
 /** Creates the continuous backup from the flags (`--backup-url`). */
 
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { errorMessage, HERE, memoryOfProcess } from "@etcd-ts/base";
 import { Backup } from "@etcd-ts/recovery/member";
 import { SERVER_VERSION } from "@etcd-ts/server";
@@ -46,6 +46,8 @@ export async function loadBackup({ config, log }: LoadContext): Promise<Attach> 
       HERE,
       "without --backup-secret-file, whoever can write to the backup controls a restored cluster",
     );
+  if (config.backupIdentityFile !== "" && !existsSync(config.backupIdentityFile))
+    log.warn(HERE, "--backup-identity-file does not exist, so this member cannot restore");
   return ({ handle, attached }) => {
     backup.attach(handle, attached.find((feature) => feature.compareHashes)!.compareHashes!);
     return {

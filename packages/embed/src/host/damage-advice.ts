@@ -18,7 +18,8 @@ export function withAdvice<T>(error: T, config: Config): T {
 
 /** The location of the member's backup and its keys, as arguments of `etcdutl`. */
 export function backupWords(config: Config, command: "init" | "restore-cluster" | "repair"): string {
-  const identityFile = command === "init" ? "" : config.backupIdentityFile;
+  const placeholder = config.backupRecipients.length > 0 ? "KEY_FILE" : "";
+  const identityFile = command === "init" ? "" : config.backupIdentityFile || placeholder;
   const keys = option("secret-file", config.backupSecretFile) + option("identity-file", identityFile);
   return shellWord(config.backupUrl) + keys;
 }
@@ -40,7 +41,9 @@ function databaseAdvice(config: Config): string {
   const { database, wal } = dataDirectory(dataDir, walDir);
   if (!walExists(new RealDisk(), wal))
     return `there is no WAL in ${wal}. Mount it, or if this member has never served, run "rm ${shellWord(database)}"`;
-  const backup = backupUrl === "" ? "" : ` --from-backup ${backupWords(config, "repair")}`;
+  // In a cluster, only a peer is a source that needs no override, and it is the default.
+  const isAlone = !config.initialCluster.includes(",");
+  const backup = backupUrl === "" || !isAlone ? "" : ` --from-backup ${backupWords(config, "repair")}`;
   const learners = option("max-learners", maxLearners === 1 ? "" : String(maxLearners));
   return `run "etcdutl repair${option("data-dir", dataDir)}${option("wal-dir", walDir)}${learners}${backup}"`;
 }

@@ -2,7 +2,15 @@
 
 import { constants } from "node:os";
 import { basename } from "node:path";
-import { humanBytes, MILLISECOND, MINUTE, parseDuration, utf8Bytes, utf8String } from "@etcd-ts/base";
+import {
+  humanBytes,
+  MILLISECOND,
+  MINUTE,
+  parseDuration,
+  shellWord,
+  utf8Bytes,
+  utf8String,
+} from "@etcd-ts/base";
 import {
   type Command,
   CommandError,
@@ -51,6 +59,7 @@ const INIT_FLAGS = {
     "",
     "Create a timeline for this cluster, which replaces that of an existing backup",
   ],
+  "rebuild-head": ["bool", false, 'Replace a lost file "head", although the newest files may be lost too'],
 } as const;
 
 const LIST_FLAGS = { ...KEY_FLAGS, ...UNVERIFIED_FLAG } as const;
@@ -80,6 +89,7 @@ const RESTORE_FLAGS = { ...POINT_FLAGS, ...UNVERIFIED_FLAG } as const;
 const RESTORE_CLUSTER_FLAGS = {
   ...POINT_FLAGS,
   "initial-cluster": ["string", "", "The members' --initial-cluster (default: the voters in the backup)"],
+  "dry-run": ["bool", false, "Print what would be restored, but give no consent"],
 } as const;
 
 const CHECK_FLAGS = {
@@ -220,21 +230,28 @@ async function openArchive(url: string, given: GlobalFlags, progress: Progress) 
 
 async function init({ backup, archive, flags, warn }: Context<typeof INIT_FLAGS>): Promise<Output> {
   const clusterId = flags["cluster-id"];
+  if (flags["rebuild-head"]) {
+    if (clusterId !== "")
+      throw new CommandError(EXIT_BAD_ARGUMENTS, "--rebuild-head and --cluster-id are mutually exclusive");
+    const { revision, timeMs } = await backup.rebuildHead(archive);
+    const json = { revision, time: timeText(timeMs) };
+    return { json, text: `The backup now ends at revision ${revision} (${json.time})\n` };
+  }
   if (clusterId !== "") {
     if (!/^[1-9a-f][0-9a-f]{0,15}$/.test(clusterId))
       throw new CommandError(EXIT_BAD_ARGUMENTS, "--cluster-id must be hexadecimal, as the members log it");
-    const timeline = await backup.adopt(archive, clusterId);
+    const { timeline, superseded } = await backup.adopt(archive, clusterId);
+    if (superseded !== undefined)
+      warn(
+        `once that cluster uploads, a restore of timeline ${superseded.timeline}, which ends at revision ${superseded.head.revision}, needs --timeline`,
+      );
     return { json: { timeline }, text: `Created timeline ${timeline} for cluster ${clusterId}\n` };
   }
-  const outcome = await backup.initialize(archive);
-  if (outcome === "created" && flags["secret-file"] === "")
+  const isCreated = await backup.initialize(archive);
+  if (isCreated && flags["secret-file"] === "")
     warn("without --secret-file, whoever can write to the backup controls a restored cluster");
-  const text = {
-    created: "Initialized the location",
-    unchanged: "The location is already initialized",
-    rebuilt: 'Rebuilt the file "head" from a listing, which cannot show whether the newest files are missing',
-  }[outcome];
-  return { json: { outcome }, text: `${text}\n` };
+  const text = isCreated ? "Initialized the location" : "The location is already initialized";
+  return { json: { isCreated }, text: `${text}\n` };
 }
 
 async function list({ backup, archive, warn }: Context<typeof LIST_FLAGS>): Promise<Output> {
@@ -248,13 +265,16 @@ async function list({ backup, archive, warn }: Context<typeof LIST_FLAGS>): Prom
     if (ignored.length > 0)
       warn(`${ignored.length} file(s) are not authentic, such as ${printable(ignored[0]!)}`);
   }
+  const { head, origin } = catalogs.at(-1) ?? {};
+  if (head === undefined && origin?.consent !== undefined)
+    warn(`a restore got consent at ${timeText(origin.consent.givenAtMs)}, and its cluster has not uploaded`);
   const json = catalogs.flatMap((catalog) =>
     backup.chainsOf(catalog).map(({ snapshots, segments, end }) => ({
       timeline: catalog.timeline,
       clusterId: end.clusterId,
       restoredFrom: catalog.origin?.consent?.timeline ?? null,
       from: snapshots[0] ? pointOf(snapshots[0]) : null,
-      to: pointOf(end),
+      to: pointOf(snapshots.findLast(({ last }) => last === end.last) ?? end),
       snapshots: snapshots.length,
       snapshotFiles: snapshots.map(({ path }) => basename(path)),
       segments: segments.length,
@@ -383,14 +403,17 @@ async function restoreCluster(context: Context<typeof RESTORE_CLUSTER_FLAGS>): P
   if (cluster?.ok === false) throw new CommandError(EXIT_BAD_ARGUMENTS, cluster.reason);
   const members =
     cluster && [...cluster.value].map(([name, urls]) => ({ name, peerUrls: urls.map(({ text }) => text) }));
-  const options = { ...restoreOptions(context), members };
-  const { peerUrls, ...restored } = await backup.withScratch((scratch) =>
+  const options = { ...restoreOptions(context), members, isDryRun: flags["dry-run"] };
+  const { peerUrls, newTimeline, ...restored } = await backup.withScratch((scratch) =>
     backup.consentToRestore(archive, scratch, options),
   );
   const json = { ...describe(restored, context.warn), peerUrls };
-  const text = `Revision ${json.revision} (about ${json.time}) of timeline ${json.timeline} will be restored; later writes are lost
+  const secret = flags["secret-file"] && ` --secret-file ${shellWord(flags["secret-file"])}`;
+  const withdrawal = `etcdutl backup prune ${shellWord(context.args[0]!)}${secret} --remove-timeline ${newTimeline}`;
+  const text = `Revision ${json.revision} (about ${json.time}) of timeline ${json.timeline} ${flags["dry-run"] ? "would" : "will"} be restored; later writes are lost
 Keys: ${json.keys}, leases: ${json.leases}, new revision: ${json.newRevision}
-Each of these members restores it once, if it runs without data within an hour: ${peerUrls.join(", ")}\n`;
+Each of these members restores it once, if it runs without data within an hour: ${peerUrls.join(", ")}
+${flags["dry-run"] ? "No consent was given (--dry-run)" : `To withdraw the consent, run "${withdrawal}"`}\n`;
   return { json, text };
 }
 

@@ -1,6 +1,7 @@
 /** The connection of those commands that consult a running cluster. */
 
 import { readFileSync } from "node:fs";
+import { setTimeout as pause } from "node:timers/promises";
 import { errorMessage } from "@etcd-ts/base";
 import { type KeyValueHash, type LiveCluster, NO_OPERATION, type PeerProvenance } from "@etcd-ts/recovery";
 
@@ -9,18 +10,21 @@ type ConnectionFlags = Readonly<Record<"cacert" | "cert" | "key" | "user", strin
 type Etcd = Awaited<ReturnType<typeof connectTo>>;
 
 const STATUS_TIMEOUT_MS = 3000;
+const POLL_MS = 100;
 const HASH_TIMEOUT_MS = 60_000;
 
+/** A flag that is not set has the value of etcdctl's variable. */
 export async function connectTo(endpoints: string[], flags: ConnectionFlags) {
   const { connect } = await import("@etcd-ts/client/node");
-  const read = (path: string) => (path === "" ? undefined : readFileSync(path));
-  const [user = "", ...password] = (flags.user || (process.env.ETCDCTL_USER ?? "")).split(":");
+  const setting = (name: keyof ConnectionFlags) =>
+    flags[name] || (process.env[`ETCDCTL_${name.toUpperCase()}`] ?? "");
+  const [ca, cert, key] = (["cacert", "cert", "key"] as const)
+    .map(setting)
+    .map((path) => (path === "" ? undefined : readFileSync(path)));
+  const [user = "", ...password] = setting("user").split(":");
   return await connect({
     endpoints,
-    tls:
-      flags.cacert || flags.cert
-        ? { ca: read(flags.cacert), cert: read(flags.cert), key: read(flags.key) }
-        : undefined,
+    tls: ca || cert ? { ca, cert, key } : undefined,
     credentials: user === "" ? undefined : { user, password: password.join(":") },
   });
 }
@@ -61,9 +65,11 @@ export async function examinePeers(etcd: Etcd): Promise<PeerProvenance> {
   const terms = new Map<bigint, number>();
   const hashes = new Map<bigint, KeyValueHash>();
   async function examine(endpoint?: string): Promise<void> {
-    const status = await etcd.maintenance.status({ endpoint, timeoutMs: STATUS_TIMEOUT_MS });
+    const status = await statusAfter(etcd, endpoint, hasNewEntry ? raftIndex : 0);
     if (status.header?.clusterId !== clusterId) return;
-    terms.set(status.header.memberId, status.raftTerm);
+    // `raftTerm` is that of the last applied entry, so it hides a candidate that has fallen behind.
+    const hasEntry = status.raftAppliedIndex >= raftIndex;
+    terms.set(status.header.memberId, hasEntry ? status.raftTerm : Number.POSITIVE_INFINITY);
     const hash = await etcd.maintenance.hashKv({ endpoint, revision, timeoutMs: HASH_TIMEOUT_MS });
     hashes.set(hash.header!.memberId, hash);
   }
@@ -78,4 +84,13 @@ export async function examinePeers(etcd: Etcd): Promise<PeerProvenance> {
     hash: hashes.get(memberId),
     otherHashes: [...hashes].flatMap(([id, hash]) => (id === memberId ? [] : hash)),
   };
+}
+
+/** A member's status once it has applied `index`, or its last one if that takes too long. */
+async function statusAfter(etcd: Etcd, endpoint: string | undefined, index: number) {
+  const endMs = performance.now() + STATUS_TIMEOUT_MS;
+  for (; ; await pause(POLL_MS)) {
+    const status = await etcd.maintenance.status({ endpoint, timeoutMs: STATUS_TIMEOUT_MS });
+    if (status.raftAppliedIndex >= index || performance.now() > endMs) return status;
+  }
 }

@@ -31,6 +31,7 @@ import { GLOBAL_FLAGS } from "./global-flags.ts";
 import { connectTo, examinePeers } from "./live-cluster.ts";
 
 const IDLE_TIMEOUT_MS = 30_000;
+const TLS_ADVICE = ", with the --cacert, --cert and --key, or the variables, that etcdctl needs";
 
 const FLAGS = {
   "data-dir": ["string", "", "Required. The data directory of the stopped member", { required: true }],
@@ -71,7 +72,7 @@ export const repairCommand = command({
   name: "repair",
   text: "Replaces the damaged database of a stopped member",
   more: `The member keeps its ID and its WAL, and the old database is kept as member/db.damaged.N. The command can be
-interrupted and repeated. Without a source, it rebuilds the database from the WAL, if that is still complete.
+interrupted and repeated. Without a source, it uses another voter, or for the only voter the WAL alone.
 It stops unless it can prove that nothing is lost, and then says what it does not know.
 
   etcdutl repair --data-dir /var/lib/etcd --from-peer http://10.0.0.2:2379
@@ -105,16 +106,17 @@ It stops unless it can prove that nothing is lost, and then says what it does no
 
 /** A peer is the only source that needs no override in a cluster, so it is named first. */
 function adviceFor({ needs }: RepairError, repair: Repair, flags: Flags): string {
-  const { id, otherVoters, membership } = repair.evidence;
-  const peers = membership?.members.filter((member) => member.id !== id && !member.isLearner) ?? [];
-  const [url = "CLIENT_URL"] = peers.flatMap(({ clientUrls }) => clientUrls);
+  const { otherVoters } = repair.evidence;
+  const url = peerUrlOf(repair) ?? "CLIENT_URL";
   const directories = (["data-dir", "wal-dir"] as const).flatMap((name) =>
     flags[name] ? `--${name} ${shellWord(flags[name])}` : [],
   );
   const advice = [];
+  if (flags["from-peer"] !== "" && needs.includes("acceptsDataLoss"))
+    advice.push("Start all other voters, and repeat this command");
   if (flags["from-peer"] === "" && otherVoters?.length !== 0)
     advice.push(
-      `While the other members run, run "etcdutl repair ${directories.join(" ")} --from-peer ${shellWord(url)}"`,
+      `While all other voters run, run "etcdutl repair ${directories.join(" ")} --from-peer ${shellWord(url)}"${url.startsWith("https") ? TLS_ADVICE : ""}`,
     );
   if (needs.includes("trustsSource"))
     advice.push(
@@ -127,6 +129,12 @@ function adviceFor({ needs }: RepairError, repair: Repair, flags: Flags): string
         : "As a last resort, add --accept-data-loss: the cluster may then lose writes that other members still have",
     );
   return advice.join(". ") || "Choose another source with --from-peer, --from-backup or --from-snapshot";
+}
+
+/** The client URL of another voter, as the WAL has it. */
+function peerUrlOf({ evidence: { id, membership } }: Repair): string | undefined {
+  const peers = membership?.members.filter((member) => member.id !== id && !member.isLearner);
+  return peers?.flatMap(({ clientUrls }) => clientUrls)[0];
 }
 
 /** The member could not open the files that root has created. */
@@ -144,13 +152,16 @@ function returnToOwner({ member, snap, wal }: DataDirectory): void {
 }
 
 function mustHaveOneSource(flags: Flags): void {
-  if (SOURCES.filter(([source]) => flags[source] !== "").length > 1)
+  const sources = SOURCES.filter(([source]) => flags[source] !== "");
+  if (sources.length > 1)
     throw new CommandError(
       EXIT_BAD_ARGUMENTS,
       "pass only one of --from-peer, --from-backup and --from-snapshot",
     );
   for (const [source, options] of SOURCES) {
-    const unused = flags[source] === "" && options.find((name) => flags[name]);
+    // Without a source, a peer is the default.
+    const isUsed = flags[source] !== "" || (source === "from-peer" && sources.length === 0);
+    const unused = !isUsed && options.find((name) => flags[name]);
     if (unused) throw new CommandError(EXIT_BAD_ARGUMENTS, `--${unused} requires --${source}`);
   }
 }
@@ -162,10 +173,10 @@ async function run(repair: Repair, flags: Flags): Promise<void> {
   async function plan() {
     const progress = new Progress("Fetching", humanBytes);
     const from = await fetch(repair, flags, progress).finally(() => progress.end());
-    const plan = repair.plan(from, {
-      trustsSource: flags["trust-source"],
-      acceptsDataLoss: flags["accept-data-loss"],
-    });
+    const overrides = { trustsSource: flags["trust-source"], acceptsDataLoss: flags["accept-data-loss"] };
+    // The timeouts only set the least TTL of a lease, in which members may differ.
+    const settings = { heartbeatMs: 100, electionMs: 1000, learnersMax: flags["max-learners"] };
+    const plan = repair.plan(from, overrides, settings);
     for (const line of planText(repair.evidence, plan)) print(`  ${line}`);
     return plan;
   }
@@ -174,25 +185,24 @@ async function run(repair: Repair, flags: Flags): Promise<void> {
       repair.sourcePath = path;
       return plan();
     });
-    return void print("Nothing was changed (--dry-run).");
+    return void print("The data directory was not changed (--dry-run).");
   }
-  // The timeouts only set the least TTL of a lease, in which members may differ.
-  const kept = repair.install(await plan(), {
-    heartbeatMs: 100,
-    electionMs: 1000,
-    learnersMax: flags["max-learners"],
-  });
+  const kept = repair.install(await plan());
   print(`Repaired. Start the member with its usual flags.${kept ? ` The old database is ${kept}.` : ""}`);
 }
 
 async function fetch(repair: Repair, flags: Flags, progress: Progress): Promise<Provenance> {
-  if (flags["from-peer"] !== "") return fetchPeer(repair, flags, progress);
+  if (flags["from-peer"] !== "") return fetchPeer(repair, flags["from-peer"], flags, progress);
   if (flags["from-snapshot"] !== "") {
     const chunks = createReadStream(flags["from-snapshot"], { highWaterMark: 1 << 20 });
     await storeSnapshot(repair.disk, repair.prepareSource(), chunks, false);
     return { kind: "file" };
   }
-  if (flags["from-backup"] === "") return startEmpty(repair);
+  if (flags["from-backup"] === "") {
+    // A repair from a peer needs all other voters, so any of them will do.
+    const url = flags["accept-data-loss"] ? undefined : peerUrlOf(repair);
+    return url === undefined ? startEmpty(repair) : fetchPeer(repair, url, flags, progress);
+  }
   const archive = await Archive.open(
     flags["from-backup"],
     await readKeys(flags["secret-file"], flags["identity-file"]),
@@ -212,8 +222,8 @@ async function fetch(repair: Repair, flags: Flags, progress: Progress): Promise<
   });
 }
 
-async function fetchPeer(repair: Repair, flags: Flags, progress: Progress): Promise<Provenance> {
-  const etcd = await connectTo([flags["from-peer"]], flags);
+async function fetchPeer(repair: Repair, url: string, flags: Flags, progress: Progress): Promise<Provenance> {
+  const etcd = await connectTo([url], flags);
   const stalled = new AbortController();
   let timer: NodeJS.Timeout | undefined;
   try {

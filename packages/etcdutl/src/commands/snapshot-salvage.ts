@@ -2,7 +2,7 @@
 
 import { createHash } from "node:crypto";
 import { appendFileSync, createReadStream } from "node:fs";
-import { compareBytes, utf8Bytes, utf8String } from "@etcd-ts/base";
+import { utf8Bytes, utf8String } from "@etcd-ts/base";
 import { command } from "@etcd-ts/command-line";
 import {
   BUCKETS,
@@ -10,6 +10,7 @@ import {
   Committer,
   decodeRecordKey,
   encodeRecordKey,
+  isInRange,
   type LostRange,
   OperationPacker,
   RealDisk,
@@ -25,7 +26,7 @@ export const salvageCommand = command({
   name: "salvage",
   use: "salvage <filename> <output> [flags]",
   text: "Writes the readable part of a damaged database or snapshot to a new snapshot",
-  more: `This loses data, and is for the last copy of a cluster. "etcdutl repair" loses none.`,
+  more: `This loses data, and is for the last copy of a cluster. Try "etcdutl repair" first.`,
   inherits: GLOBAL_FLAGS,
   isOwn: true,
   validateArgs: ({ length }) => (length === 2 ? undefined : `accepts 2 arg(s), received ${length}`),
@@ -87,7 +88,7 @@ function copy(salvage: Salvage, disk: RealDisk, path: string): Counts {
   const gaps = salvage.lost.filter(({ bucket }) => bucket === "key" || bucket === "");
   if (gaps.length > 0)
     salvage.readUnlinked((key, value) => {
-      if (decodeRecordKey(key) === undefined || !gaps.some((gap) => gap.bucket === "" || contains(gap, key)))
+      if (decodeRecordKey(key) === undefined || !gaps.some((gap) => gap.bucket === "" || isInRange(gap, key)))
         return;
       counts.unlinked++;
       put("key", key, value);
@@ -101,10 +102,6 @@ function copy(salvage: Salvage, disk: RealDisk, path: string): Counts {
   file.truncate(size);
   file.close();
   return counts;
-}
-
-function contains({ lo, hi }: LostRange, key: Uint8Array): boolean {
-  return compareBytes(key, lo) >= 0 && (hi === undefined || compareBytes(key, hi) < 0);
 }
 
 async function appendDigest(disk: RealDisk, path: string): Promise<void> {
@@ -133,6 +130,7 @@ function report({ lost, hasChecksums }: Salvage, { linked, unlinked }: Counts, o
     unlinked > 0 &&
       `Also took ${unlinked} versions, with duplicates, from unlinked pages. They may include deleted keys.`,
     !hasChecksums && "The file has no usable page checksums, so values may have changed unnoticed.",
+    `Not checked: a member's WAL has later writes than its database, which only "etcdutl repair" keeps.`,
     `Restore it with "etcdutl snapshot restore ${output} --bump-revision 1000000000 --mark-compacted".`,
   ].filter((line) => line !== false);
 }

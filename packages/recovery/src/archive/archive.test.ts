@@ -21,7 +21,7 @@ import { type TestContext, test } from "node:test";
 import { generateIdentity, identityToRecipient } from "age-encryption";
 import { Archive, type Keys } from "./archive.ts";
 import { DamageError } from "./errors.ts";
-import { initialize } from "./upkeep.ts";
+import { initialize, rebuildHead } from "./upkeep.ts";
 
 const secret = "s".repeat(32);
 const INFO = {
@@ -97,11 +97,13 @@ test("a location is read only with its secret and its mark, unless an operator o
   rmSync(join(root, "head"));
   await assert.rejects(archive.catalogs(), /not mounted, or not initialized/);
   await assert.rejects(archive.writeHead(), /ENOENT/);
-  await assert.rejects(initialize(await Archive.open(root)), /none is authentic/);
+  await assert.rejects(initialize(await Archive.open(root)), /not authentic/);
   const unverified = await Archive.open(root, { isUnverified: true });
   assert.equal((await unverified.catalogs())[0]!.segments.length, 1);
   assert.equal(String(await read(unverified)), "content");
-  assert.deepEqual([await initialize(archive), await initialize(archive)], ["rebuilt", "unchanged"]);
+  await assert.rejects(initialize(archive), /add --rebuild-head/);
+  await rebuildHead(archive);
+  assert.equal(await initialize(archive), false);
 });
 
 test("encryption requires a secret that is long enough", async () => {

@@ -29,6 +29,8 @@ export interface AppliedBatch {
   readonly first: number;
   readonly last: number;
   readonly timeMs: number;
+  /** Whether the member was catching up after a start, so that the entries may be much older. */
+  readonly isLate?: boolean;
   /** 0 if the state is unknown, because the database was ahead of the entries after a restart. */
   readonly revision: number;
   readonly leases: number;

@@ -30,9 +30,11 @@ export class DirectoryStore implements ObjectStore {
   }
 
   async create(): Promise<void> {
-    const created = await mkdir(this.root, { recursive: true, mode: 0o700 });
-    for (let child = this.root; created && child.startsWith(created); child = dirname(child))
-      await syncPath(dirname(child));
+    // A missing parent may be a share that is not mounted.
+    await mkdir(this.root, { mode: 0o700 }).catch((error) => {
+      if (error.code !== "EEXIST") throw error;
+    });
+    await syncPath(dirname(this.root));
     this.isNew = true;
   }
 

@@ -11,6 +11,7 @@ import {
   type ArchiveFile,
   type Catalog,
   endsOf,
+  HEAD,
   isBegun,
   newTimeline,
   randomId,
@@ -28,44 +29,61 @@ export interface SnapshotRequest {
 }
 
 /**
- * Marks a location, so that members use it. Does nothing to one that is marked. Where only the
- * mark is lost, it is rebuilt from the listing. `id` is the random part of a timeline's name.
+ * Marks a new location, so that members use it. Returns false if it is marked already. `id` is the
+ * random part of a timeline's name.
  */
-export async function initialize(
-  archive: Archive,
-  id = randomId(),
-): Promise<"created" | "unchanged" | "rebuilt"> {
-  const failure = await archive.catalogs().then(
-    () => undefined,
-    (error: Error) => error,
-  );
-  if (failure === undefined) return "unchanged";
-  if (!(failure instanceof UnmarkedError)) throw failure;
+export async function initialize(archive: Archive, id = randomId()): Promise<boolean> {
+  const failure = await unmarkedError(archive);
+  if (failure === undefined) return false;
   if (failure.isMissing) await archive.store.create();
   const catalogs = await archive.listCatalogs();
-  if (catalogs.length > 0) {
-    const newest = catalogs.findLast(isBegun);
-    await archive.writeHead(newest && { timeline: newest.timeline, file: newest.head });
-    return "rebuilt";
-  }
-  // With a wrong secret, nothing is authentic.
-  if (!failure.isMissing) throw failure;
-  if ((await archive.store.directories()).some((name) => TIMELINE.test(name)))
+  if (catalogs.some(isBegun))
     throw new StorageError(
-      "the location has timelines, but none is authentic: the secret is missing or wrong",
+      `the location has a backup, but its file "${HEAD}" is missing or damaged. If you know that the newest files are there, add --rebuild-head`,
     );
-  await archive.writeRecord(`${newTimeline([], id)}/origin`, { supersedes: {} } satisfies TimelineOrigin);
+  if (!failure.isMissing) throw failure;
+  // An interrupted run has left one authentic timeline.
+  if ((await archive.store.directories()).filter((name) => TIMELINE.test(name)).length > catalogs.length)
+    throw new StorageError(
+      "the location has timelines that are not authentic: the secret is missing or wrong",
+    );
+  if (catalogs.length === 0)
+    await archive.writeRecord(`${newTimeline([], id)}/origin`, { supersedes: {} } satisfies TimelineOrigin);
   await archive.writeHead();
-  return "created";
+  return true;
 }
 
-/** Creates a timeline for a cluster that cannot prove that it continues one. Returns its name. */
-export async function adopt(archive: Archive, clusterId: string, id = randomId()): Promise<string> {
+/** An operator's override: takes the listing for complete. Returns the new head. */
+export async function rebuildHead(archive: Archive): Promise<ArchiveFile> {
+  if ((await unmarkedError(archive)) === undefined) throw new Error(`the file "${HEAD}" is intact`);
+  const newest = (await archive.listCatalogs()).findLast(isBegun);
+  if (newest === undefined)
+    throw new StorageError("no authentic upload is listed: the location or the secret is wrong");
+  await archive.store.create();
+  await archive.writeHead({ timeline: newest.timeline, file: newest.head });
+  return newest.head;
+}
+
+async function unmarkedError(archive: Archive): Promise<UnmarkedError | undefined> {
+  try {
+    await archive.catalogs();
+    return undefined;
+  } catch (error) {
+    if (error instanceof UnmarkedError) return error;
+    throw error;
+  }
+}
+
+/**
+ * Creates a timeline for a cluster that cannot prove that it continues one. Returns its name, and
+ * the newest timeline that it supersedes.
+ */
+export async function adopt(archive: Archive, clusterId: string, id = randomId()) {
   const catalogs = await archive.catalogs();
   const timeline = newTimeline(catalogs, id);
   const origin: TimelineOrigin = { supersedes: endsOf(catalogs), clusterId };
   await archive.writeRecord(`${timeline}/origin`, origin);
-  return timeline;
+  return { timeline, superseded: catalogs.findLast(isBegun) };
 }
 
 /**
@@ -128,13 +146,15 @@ export async function timelinePaths(archive: Archive, timeline: string): Promise
   const catalogs = await archive.catalogs();
   const catalog = catalogs.find((each) => each.timeline === timeline);
   if (catalog === undefined) throw new Error(`there is no timeline ${timeline}`);
-  let isCurrent = false;
+  let current: Catalog | undefined;
   try {
-    isCurrent = currentTimeline(catalogs) === catalog;
+    current = currentTimeline(catalogs);
   } catch {
     // Removing one of several current timelines is how an operator decides.
   }
-  if (isCurrent) throw new Error(`timeline ${timeline} is the current one`);
+  if (current === catalog) throw new Error(`timeline ${timeline} is the current one`);
+  if (catalog.snapshots.length > 0 && current?.snapshots.length === 0)
+    throw new Error(`timeline ${current.timeline}, which replaces it, has no snapshot yet`);
   return await pathsOf(archive, catalog);
 }
 

@@ -11,7 +11,13 @@ import {
   type TimelineOrigin,
 } from "../archive/catalog.ts";
 import { decideByLocation, decideByPeers, type EmptyMember } from "./empty-start.ts";
-import { decideRepair, type MemberEvidence, type Provenance, type SourceEvidence } from "./repair.ts";
+import {
+  decideRepair,
+  type MemberEvidence,
+  NO_OVERRIDES,
+  type Provenance,
+  type SourceEvidence,
+} from "./repair.ts";
 import { chooseTimeline, currentTimeline, inheritedIndex } from "./restore.ts";
 import { planExpiry } from "./retention.ts";
 import { isDataSound } from "./verdict.ts";
@@ -50,6 +56,14 @@ test("retention covers all writers, and keeps the snapshot that the oldest point
   assert.deepEqual(expiredOf(chainOf(100, 200, 300), 999), [10, 20, 10, 20]);
 });
 
+test("a clock that jumps ahead does not expire the snapshots that the period needs", () => {
+  const expired = planExpiry(timelineOf("t", chainOf(100, 200, 300, 400)), 9999, 2)?.expired;
+  assert.deepEqual(
+    expired?.map(({ last }) => last),
+    [10, 10],
+  );
+});
+
 test("a snapshot with a timestamp from a slow clock expires nothing recent", () => {
   assert.deepEqual(expiredOf(chainOf(100, 200, 1), 150), []);
 });
@@ -62,8 +76,13 @@ test("retention crosses a gap only by a link, and keeps the files of a clone", (
   assert.deepEqual(expiredOf([...chainOf(1), fileOf(11, 20), fileOf(0, 15, ofClone)], 999), []);
 });
 
+const CONSENT = { timeline: "1", snapshot: "", index: 7, newRevision: 99, peerUrls: [], givenAtMs: 0 };
+
 test("a timeline is superseded only up to the index that the operator saw", () => {
-  const second = timelineOf("2", [fileOf(1, 5, { revision: 1000 })], { supersedes: { 1: 10 } });
+  const second = timelineOf("2", [fileOf(1, 5, { revision: 1000 })], {
+    supersedes: { 1: 10 },
+    consent: CONSENT,
+  });
   assert.equal(currentTimeline([timelineOf("1", chainOf(1)), second]), second);
   assert.equal(
     currentTimeline([timelineOf("1", chainOf(1)), timelineOf("2", [], second.origin)]).timeline,
@@ -74,7 +93,17 @@ test("a timeline is superseded only up to the index that the operator saw", () =
   assert.equal(chooseTimeline(grown, undefined, { by: "revision", value: 15 }).timeline, "1");
 });
 
-const CONSENT = { timeline: "1", snapshot: "", index: 7, newRevision: 99, peerUrls: [], givenAtMs: 0 };
+test("an earlier timeline does not stand in for a point that has expired in a later one", () => {
+  const late = { revision: 200, timeMs: 900 };
+  const origin = { supersedes: { 1: 20 }, consent: CONSENT };
+  const catalogs = [timelineOf("1", chainOf(100, 200)), timelineOf("2", [fileOf(1, 5, late)], origin)];
+  const choose = (by: "timeMs" | "revision", value: number) =>
+    chooseTimeline(catalogs, undefined, { by, value }).timeline;
+  assert.deepEqual([choose("timeMs", 150), choose("timeMs", 950), choose("revision", 15)], ["1", "2", "1"]);
+  assert.throws(() => choose("timeMs", 500), /no timeline fits/);
+  catalogs[1] = timelineOf("2", [fileOf(1, 5, late)], { supersedes: { 1: 20 } });
+  assert.equal(choose("revision", 15), "2");
+});
 
 test("a restored cluster descends from its source up to the restored index", () => {
   const restored = timelineOf("2", [fileOf(1, 5, { clusterId: "d" })], { supersedes: {}, consent: CONSENT });
@@ -128,6 +157,17 @@ test("a consent is void once it is used, outgrown, old, or for other members", (
     assert.equal(decide({ member }), "refuse");
 });
 
+test("a member does not start empty beside traces of a backup", () => {
+  const decide = (supersedes: TimelineOrigin["supersedes"], ignored: string[]) => {
+    const catalogs = [catalogOf("2", { supersedes }, [], undefined, ignored)];
+    return decideByLocation(MEMBER, { kind: "listed", catalogs, hasUsedConsent: false }, 0).kind;
+  };
+  assert.deepEqual(
+    [decide({}, []), decide({ 1: 10 }, []), decide({}, ["a.gz"])],
+    ["bootstrap", "wait", "wait"],
+  );
+});
+
 test("a running cluster takes an empty member only if that has never run in it", () => {
   function decide(token: string, ...published: string[]) {
     const members = MEMBER.initialCluster.map((member, i) => ({
@@ -159,7 +199,7 @@ test("a database is sound by checksums or by a peer's hash, unless more peers co
     assert.equal(isDataSound({ hasCorruptAlarm: false, hasChecksums, hash, otherHashes }).value, expected);
 });
 
-test("a repair that replaces the WAL's snapshot drops data of the v2 API only with an override", () => {
+test("a repair from a peer needs an override for v2 data, unknown members, or a differing database", () => {
   const members = [1n, 2n].map((id) => ({
     id,
     name: "m",
@@ -177,7 +217,7 @@ test("a repair that replaces the WAL's snapshot drops data of the v2 API only wi
     committedTerm: 1,
     hasBytesAfterEnd: false,
     databaseIndex: 5,
-    membership: undefined,
+    membership: { members, removed: [], version: undefined },
     otherVoters: [2n],
     archivedIndex: 0,
     v2Data: undefined,
@@ -201,10 +241,17 @@ test("a repair that replaces the WAL's snapshot drops data of the v2 API only wi
     hash: undefined,
     otherHashes: [],
   };
-  const decide = (v2Data: string | undefined, acceptsDataLoss: boolean) =>
-    decideRepair({ ...member, v2Data }, source, from, { trustsSource: true, acceptsDataLoss }).kind;
+  const needs = (changed: Partial<MemberEvidence>, differingBucket?: string) => {
+    const decision = decideRepair(
+      { ...member, ...changed },
+      { ...source, differingBucket },
+      from,
+      NO_OVERRIDES,
+    );
+    return decision.kind === "reject" ? decision.needs : decision.kind;
+  };
   assert.deepEqual(
-    [decide(undefined, false), decide("found", false), decide("found", true)],
-    ["repair", "reject", "repair"],
+    [needs({}), needs({ v2Data: "found" }), needs({ membership: undefined }), needs({}, "key")],
+    ["repair", ["acceptsDataLoss"], ["trustsSource"], ["trustsSource"]],
   );
 });

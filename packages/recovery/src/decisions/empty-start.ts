@@ -77,7 +77,14 @@ export function decideByLocation(
     return location.isUnmarked ? { kind: "wait", reason, command: "init" } : { kind: "wait", reason };
   }
   const begun = location.catalogs.filter(isBegun);
-  if (begun.length === 0) return { kind: member.joins ? "join" : "bootstrap" };
+  if (begun.length === 0) {
+    const trace = location.catalogs.find(
+      ({ origin, ignored }) => ignored.length > 0 || Object.keys(origin?.supersedes ?? {}).length > 0,
+    );
+    if (trace === undefined) return { kind: member.joins ? "join" : "bootstrap" };
+    const reason = `cannot tell whether --backup-url holds a backup: no upload is listed, but timeline ${trace.timeline} has traces of one`;
+    return { kind: "wait", reason };
+  }
   const backup = `--backup-url holds a backup up to ${pointText(begun.at(-1)!.head)}`;
   if (member.hasFiles)
     return {

@@ -42,7 +42,7 @@ export interface MemberEvidence {
   readonly otherVoters: readonly bigint[] | undefined;
   /** Where the WAL or its snapshot has data of the v2 API, which no database holds. */
   readonly v2Data: string | undefined;
-  /** The last index of this log that the backup has; 0 if it has none. Undefined if unreadable. */
+  /** The last index of this log that the backup has; 0 without a backup. Undefined if unknown. */
   readonly archivedIndex: number | undefined;
 }
 
@@ -60,16 +60,28 @@ export interface SourceEvidence {
   readonly firstReplayableIndex: number;
   /** The members that the WAL has removed up to the source's index. */
   readonly removedInWal: readonly bigint[];
+  /**
+   * A bucket in which the damaged database differs from the source, after a replay to its index.
+   */
+  readonly differingBucket?: string | undefined;
 }
 
 /** Where the source is from. */
 export type Provenance =
   | PeerProvenance
-  /** A timeline that has the fingerprint of the WAL at `index`. */
-  | { readonly kind: "backup"; readonly timeline: string; readonly index: number }
+  | BackupProvenance
   /** An empty database, for a WAL that still begins with the cluster's first entry. */
   | { readonly kind: "wal" }
   | { readonly kind: "file" };
+
+/** A timeline that has the fingerprint of the WAL at `index`. */
+export interface BackupProvenance {
+  readonly kind: "backup";
+  readonly timeline: string;
+  readonly index: number;
+  /** The damage that a check has recorded. */
+  readonly checkFailure: string | undefined;
+}
 
 /** Everything in it was observed after the damaged member had stopped. */
 export interface PeerProvenance {
@@ -78,7 +90,9 @@ export interface PeerProvenance {
   readonly clusterId: bigint;
   /** An index at or after a newly proposed entry. Undefined if the cluster has committed none. */
   readonly newEntryIndex: number | undefined;
-  /** The term in which each member was seen after that. Silent members are missing. */
+  /**
+   * The term in which each member had that entry; infinity if it lacks it. Silent ones are missing.
+   */
   readonly terms: ReadonlyMap<bigint, number>;
   readonly hash: KeyValueHash | undefined;
   readonly otherHashes: readonly KeyValueHash[];
@@ -158,7 +172,8 @@ export function isWalComplete(member: MemberEvidence): Verdict {
   // The database lags behind the WAL, so it is no witness of the last acknowledgements and votes.
   if (otherVoters.length > 0)
     return doubt("only the other voters can tell what this member has acknowledged");
-  if (archivedIndex === undefined) return doubt("the backup, which would show that, is unreadable");
+  if (archivedIndex === undefined)
+    return doubt("the backup, which would show that, is unreadable or has none of its entries");
   if (archivedIndex > lastIndex)
     return no(
       `the backup is at index ${archivedIndex}, so the end of the WAL is lost after index ${lastIndex}`,
@@ -166,25 +181,28 @@ export function isWalComplete(member: MemberEvidence): Verdict {
   if (member.hasBytesAfterEnd) return doubt("unreadable records follow");
   if (databaseIndex === undefined || databaseIndex < snapshotIndex)
     return doubt("the database, which would show that, is unreadable or outdated");
-  return yes("this is the only voter, and no file has a trace of a later entry");
+  const backup = archivedIndex > 0 ? "nor has the backup" : "but no backup was compared";
+  return yes(`this is the only voter, and its files have no trace of a later entry, ${backup}`);
 }
 
 /**
  * A new entry commits only after everything that the member has acknowledged to this leader, and
  * its quorum rules out a later leader. The member may still have voted for a candidate of a later
- * term, so every other voter must have been seen in the source's term.
+ * term, so every other voter must have had that entry in the source's term.
  */
 function isStateComplete(member: MemberEvidence, source: SourceEvidence, from: Provenance): Verdict {
   const local = isWalComplete(member);
   if (from.kind !== "peer" || local.value !== "unknown") return local;
   const doubt = (reason: string) => unknown(`the member may have forgotten a write or a vote: ${reason}`);
-  if (from.newEntryIndex === undefined) return doubt("the other members have not committed a new entry");
-  if (source.index < from.newEntryIndex) return doubt("the source lags behind its cluster");
   const unseen = source.members.filter(
     ({ id, isLearner }) => id !== member.id && !isLearner && (from.terms.get(id) ?? Infinity) > source.term,
   );
-  if (unseen.length > 0)
-    return doubt(`member ${unseen.map(({ id }) => hex(id)).join(", ")} was not seen in term ${source.term}`);
+  if (unseen.length > 0) {
+    const names = unseen.map(({ id, name }) => name || hex(id)).join(", ");
+    return doubt(`member ${names} has not confirmed a new entry in term ${source.term}`);
+  }
+  if (from.newEntryIndex === undefined) return doubt("the other members have not committed a new entry");
+  if (source.index < from.newEntryIndex) return doubt("the source lags behind its cluster");
   return yes("all other voters are in the source's term, and have committed an entry without this member");
 }
 
@@ -216,6 +234,8 @@ function isOfSameHistory(member: MemberEvidence, source: SourceEvidence, from: P
     (isCommitted || termInWal === term || term < member.lastTerm)
   )
     return foreign(`its newest entry, ${index} of term ${term}, is not newer than the WAL`);
+  if (member.membership === undefined)
+    return unknown("the members cannot be compared, because the file of the WAL's snapshot is unreadable");
   if (index < member.hardState.commit)
     return unknown("the peer is behind this member, or of a restored cluster");
   return yes(`member ${hex(from.memberId)} has the cluster ID, and continues the WAL`);
@@ -237,8 +257,8 @@ function membershipMismatch({ id, hardState, membership }: MemberEvidence, sourc
   return undefined;
 }
 
-function isSourceSound({ hasChecksums, corruptMembers }: SourceEvidence, from: Provenance): Verdict {
-  if (from.kind === "wal") return yes("it is empty");
+function isSourceSound(source: SourceEvidence, from: Provenance): Verdict {
+  const { hasChecksums, corruptMembers, differingBucket } = source;
   const peer = from.kind === "peer" ? from : undefined;
   const verdict = isDataSound({
     // Other sources do not tell which member they are from.
@@ -247,9 +267,16 @@ function isSourceSound({ hasChecksums, corruptMembers }: SourceEvidence, from: P
     hash: peer?.hash,
     otherHashes: peer?.otherHashes ?? [],
   });
-  return verdict.value === "yes"
-    ? verdict
-    : { ...verdict, reason: `the source may be corrupt: ${verdict.reason}` };
+  const corrupt = (reason: string) => `the source may be corrupt: ${reason}`;
+  if (verdict.value === "no") return no(corrupt(verdict.reason));
+  if (differingBucket !== undefined)
+    return unknown(
+      `the source and the WAL give other data in bucket "${differingBucket}" than the readable part of the database has, so one of them is corrupt, or an earlier release has applied the WAL differently`,
+    );
+  if (from.kind === "backup" && from.checkFailure !== undefined)
+    return unknown(corrupt(`a check of the backup has failed: ${from.checkFailure}`));
+  if (from.kind === "wal") return yes("it is empty");
+  return verdict.value === "yes" ? verdict : unknown(corrupt(verdict.reason));
 }
 
 /** Whether the WAL can continue the source. */

@@ -1,4 +1,4 @@
-/** Which timeline and which snapshots a restore uses. No decision here depends on a clock. */
+/** Which timeline and which snapshots a restore uses. */
 
 import { assert } from "@etcd-ts/base";
 import {
@@ -24,9 +24,7 @@ export interface Target {
  */
 export function currentTimeline(catalogs: readonly Catalog[]): Begun {
   const begun = catalogs.filter(isBegun);
-  const current = begun.filter(
-    ({ timeline, head }) => !begun.some(({ origin }) => head.last <= (origin?.supersedes[timeline] ?? 0)),
-  );
+  const current = begun.filter((catalog) => !isSuperseded(catalog, begun));
   if (current.length === 0) throw new DamageError("no cluster has uploaded to this location yet");
   if (current.length > 1)
     throw new Error(`several timelines fit; choose one with --timeline:${timelineLines(current)}`);
@@ -42,13 +40,25 @@ export function chooseTimeline(catalogs: readonly Catalog[], name?: string, targ
     return named;
   }
   if (target === undefined || begun.length < 2) return currentTimeline(begun);
-  const fitting = begun.filter(
-    ({ snapshots, segments, head }) =>
-      [...snapshots, ...segments].some((file) => file[target.by] <= target.value) &&
-      (target.by === "timeMs" || target.value <= head[target.by]),
-  );
-  if (fitting.length === 0) throw new Error(`no timeline fits:${timelineLines(begun)}`);
+  const fitting = begun.filter((catalog) => hasTarget(catalog, target, begun));
+  if (fitting.length === 0)
+    throw new Error(`no timeline fits; if one should, choose it with --timeline:${timelineLines(begun)}`);
   return currentTimeline(fitting);
+}
+
+function isSuperseded({ timeline, head }: Begun, begun: readonly Begun[]): boolean {
+  return begun.some(({ origin }) => head.last <= (origin?.supersedes[timeline] ?? 0));
+}
+
+/**
+ * Where a timeline's own files have expired, those of an earlier one must not stand in for them.
+ */
+function hasTarget(catalog: Begun, { by, value }: Target, begun: readonly Begun[]): boolean {
+  const { origin, snapshots, segments, head } = catalog;
+  const hasEarlierFile = [...snapshots, ...segments].some((file) => file[by] <= value);
+  // An idle cluster uploads nothing, so the current timeline reaches up to the present.
+  if (by === "timeMs") return hasEarlierFile && (value <= head.timeMs || !isSuperseded(catalog, begun));
+  return value <= head[by] && (hasEarlierFile || value >= (origin?.consent?.newRevision ?? 0));
 }
 
 /**
@@ -92,6 +102,9 @@ export function inheritedIndex(clusterId: string, timeline: string, catalogs: re
 /** For error messages. Each line begins with a line break. */
 function timelineLines(catalogs: readonly Begun[]): string {
   return catalogs
-    .map(({ timeline, head }) => `\n  ${timeline} of cluster ${head.clusterId} ends at ${pointText(head)}`)
+    .map(({ timeline, snapshots: [first], head }) => {
+      const start = first ? `begins at ${pointText(first)}` : "has no snapshot";
+      return `\n  ${timeline} of cluster ${head.clusterId} ${start}, and ends at ${pointText(head)}`;
+    })
     .join("");
 }

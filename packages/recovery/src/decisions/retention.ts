@@ -26,13 +26,16 @@ export interface RetentionEvidence {
   readonly isBaseIntact: Verdict;
 }
 
-/** Keeps every point since `sinceMs` restorable. Undefined if no snapshot is that old. */
-export function planExpiry(catalog: Begun, sinceMs: number): Expiry | undefined {
+/**
+ * Keeps every point since `sinceMs` restorable. Undefined if no snapshot is that old. `laterMin`
+ * snapshots must follow the base, so that a clock that jumps ahead cannot expire the whole history.
+ */
+export function planExpiry(catalog: Begun, sinceMs: number, laterMin = 0): Expiry | undefined {
   const ancestors = ancestorsOf(catalog);
   const snapshots = catalog.snapshots.filter((file) => ancestors.has(file));
   // A snapshot from a member whose clock is behind must not expire the recent ones before it.
   const recent = snapshots.findIndex(({ timeMs }) => timeMs > sinceMs);
-  const base = snapshots[(recent < 0 ? snapshots.length : recent) - 1];
+  const base = snapshots[Math.min(recent < 0 ? Infinity : recent, snapshots.length - laterMin) - 1];
   if (base === undefined) return undefined;
   assert(base.last <= catalog.head.last, "retention keeps the head, which identifies the timeline");
   // An interrupted removal leaves no snapshot without its log, and no file without its proof.

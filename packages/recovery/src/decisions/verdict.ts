@@ -54,5 +54,5 @@ export function isDataSound({ hasCorruptAlarm, hasChecksums, hash, otherHashes }
   if (differing > agreeing) return no("its hash differs from that of its peers");
   if (agreeing > 0) return yes("another member has the same hash");
   if (hasChecksums) return yes("it has page checksums");
-  return unknown('it has no page checksums ("etcdctl defrag" adds them), and no peer has confirmed its hash');
+  return unknown("it has no page checksums, and no peer has confirmed its hash");
 }

@@ -44,7 +44,7 @@ export async function autoRepair(
   }
   for (const [source, fetch] of sources) {
     const plan = await fetch()
-      .then((provenance) => repair.plan(provenance, NO_OVERRIDES))
+      .then((provenance) => repair.plan(provenance, NO_OVERRIDES, settings))
       .catch(toError);
     if (plan instanceof Error) {
       failures.push(`${source}: ${plan.message}`);
@@ -52,7 +52,7 @@ export async function autoRepair(
     }
     log.info(HERE, "repairing the database", { source, plan: planText(repair.evidence, plan).join(" ") });
     // A failure from here on ends the start, since the WAL may have changed.
-    const kept = repair.install(plan, settings);
+    const kept = repair.install(plan);
     log.warn(HERE, "repaired the database", { source, "damaged-file": kept ?? "" });
     return plan;
   }

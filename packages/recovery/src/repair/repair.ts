@@ -33,6 +33,7 @@ import {
   hasChecksums,
   LockedWal,
   type OpenedDatabase,
+  PAGE_BYTES_DEFAULT,
   parentOf,
   Snapshotter,
   WalBatch,
@@ -51,6 +52,7 @@ import {
   type SourceEvidence,
 } from "../decisions/repair.ts";
 import { Replica } from "../restore/replica.ts";
+import { differingBucket } from "./compare.ts";
 import { readableIndexOf } from "./find-damage.ts";
 
 /** A start removes this file, as it removes all whose names begin with `tmp`. */
@@ -139,22 +141,29 @@ export class Repair {
     return this.sourcePath;
   }
 
-  /** Checks every page of the source, and compares it with the WAL. Throws a `RepairError`. */
-  plan(from: Provenance, overrides: Overrides): RepairPlan {
+  /**
+   * Checks every page of the source, compares it with the WAL, and applies the entries that it
+   * lacks. Throws a `RepairError`.
+   */
+  plan(from: Provenance, overrides: Overrides, settings: ReplaySettings): RepairPlan {
     const [problem] = checkDatabase(this.disk, this.sourcePath).problems;
     if (problem !== undefined) throw new RepairError(`the source is damaged too: ${problem.text}`);
     const source = this.withSource(({ opened }) => this.examineSource(opened));
-    const decision = decideRepair(this.evidence, source, from, overrides);
-    if (decision.kind === "reject") throw new RepairError(decision.reason, decision.needs);
-    return decision;
+    const decide = (evidence: SourceEvidence) => {
+      const decision = decideRepair(this.evidence, evidence, from, overrides);
+      if (decision.kind === "reject") throw new RepairError(decision.reason, decision.needs);
+      return decision;
+    };
+    const plan = decide(source);
+    if (plan.step === "install-as-snapshot") return plan;
+    return decide({ ...source, differingBucket: this.replay(source.index, settings) });
   }
 
   /** Returns the path of the old database, or undefined if there was none. */
-  install(plan: RepairPlan, settings: ReplaySettings): string | undefined {
+  install(plan: RepairPlan): string | undefined {
     const { disk, directory, sourcePath, log } = this;
     assert(parentOf(sourcePath) === directory.snap, "a dry run installs nothing");
     const isSnapshot = plan.step === "install-as-snapshot";
-    if (plan.step === "replay") this.replay(plan.index, settings);
     const source = this.withSource((committer) => {
       // Checksums would make unverified data look verified.
       if (plan.isSound.value === "yes") addChecksums(committer);
@@ -171,9 +180,11 @@ export class Repair {
     const snapshotter = new Snapshotter(disk, directory.snap);
     const snapshotIndex = isSnapshot ? plan.index : log.snapshot.index;
     snapshotter.keepDatabase(SOURCE_NAME, snapshotIndex);
-    // The damaged database keeps the member from starting until the WAL is complete.
+    // A damaged database keeps the member from starting until the WAL is complete.
+    const isMissing = !disk.exists(directory.database);
+    if (isMissing) this.writeInvalidDatabase();
     this.completeWal(plan, source);
-    const kept = this.keepDatabase();
+    const kept = isMissing ? undefined : this.keepDatabase();
     disk.rename(snapshotter.databasePath(snapshotIndex), directory.database);
     disk.syncDirectory(directory.snap);
     return kept;
@@ -278,7 +289,7 @@ export class Repair {
       const data = new Snapshotter(this.disk, this.directory.snap).at(term, index)?.data;
       return data && decodeV2Store(data);
     } catch {
-      // A member starts without this file, so its damage must not prevent a repair from a peer.
+      // A member starts without this file, so its damage must not prevent an operator's repair.
       return undefined;
     }
   }
@@ -287,28 +298,54 @@ export class Repair {
     if (this.disk.exists(this.sourcePath)) this.disk.remove(this.sourcePath);
   }
 
-  /** A member cannot start with a database that precedes the newest snapshot record. */
-  private replay(applied: number, settings: ReplaySettings): void {
-    const { snapshot } = this.log;
+  /**
+   * Brings the source up to the WAL's snapshot, before which a member cannot start, and on to the
+   * damaged database. Returns the bucket in which the two then differ, if any.
+   */
+  private replay(applied: number, settings: ReplaySettings): string | undefined {
+    const { snapshotIndex, databaseIndex = 0 } = this.found;
+    const target = Math.max(snapshotIndex, databaseIndex);
+    if (applied > target) return undefined;
     const replica = new Replica(this.sourcePath, settings, this.disk);
+    const { confState } = this.wal.contents;
     try {
       for (const run of this.entriesFrom(applied + 1))
-        for (const entry of run) if (entry.index <= snapshot.index) replica.apply(entry);
-      assert(replica.index === snapshot.index, "the replay reaches the snapshot");
-      const recorded = this.wal.contents.confState;
-      if (recorded !== undefined && membersText(recorded) !== membersText(replica.confState))
-        throw new RepairError(
-          "the replay ended with other members than the WAL has: pass the member's --max-learners",
-        );
+        for (const entry of run) {
+          if (entry.index > target) break;
+          replica.apply(entry);
+          if (entry.index === snapshotIndex && confState) mustHaveMembers(replica, confState);
+        }
+      assert(replica.index === target, "the replay reaches the snapshot and the damaged database");
       replica.commit();
     } finally {
       replica.close();
     }
+    if (this.lock === undefined || databaseIndex < target) return undefined;
+    const rebuilt = this.disk.open(this.sourcePath, "read");
+    try {
+      return differingBucket(this.lock, rebuilt, replica.store.compactRevision);
+    } finally {
+      rebuilt.close();
+    }
   }
 
-  private keepDatabase(): string | undefined {
+  private writeInvalidDatabase(): void {
+    const { disk, directory, sourcePath } = this;
+    // A start would initialize an empty file, so the file gets its name only when it is complete.
+    const file = disk.open(sourcePath, "create");
+    try {
+      const zeros = new Uint8Array(2 * PAGE_BYTES_DEFAULT);
+      file.write(zeros, 0, zeros.length, 0);
+      file.sync();
+    } finally {
+      file.close();
+    }
+    disk.rename(sourcePath, directory.database);
+    disk.syncDirectory(directory.snap);
+  }
+
+  private keepDatabase(): string {
     const { disk, directory } = this;
-    if (!disk.exists(directory.database)) return undefined;
     let number = 1;
     while (disk.exists(`${directory.member}/db.damaged.${number}`)) number++;
     const kept = `${directory.member}/db.damaged.${number}`;
@@ -350,7 +387,9 @@ export class Repair {
 }
 
 /** The first three lines say what is known, and the others are the steps. */
-export function planText({ snapshotIndex, lastIndex }: MemberEvidence, plan: RepairPlan): string[] {
+export function planText(member: MemberEvidence, plan: RepairPlan): string[] {
+  const { snapshotIndex, databaseIndex = 0, lastIndex } = member;
+  const replayed = plan.step === "install-as-snapshot" ? 0 : Math.max(snapshotIndex, databaseIndex);
   const answers = [
     ["Is the source of this cluster?", plan.isSameHistory],
     ["Is the source sound?", plan.isSound],
@@ -360,10 +399,10 @@ export function planText({ snapshotIndex, lastIndex }: MemberEvidence, plan: Rep
     ...answers.map(
       ([question, { value, reason }]) => `${question} ${value === "yes" ? "Yes" : "UNKNOWN"}: ${reason}.`,
     ),
-    ...(plan.step === "replay"
-      ? [`Apply entries ${plan.index + 1} to ${snapshotIndex} of the WAL to the source.`]
+    ...(plan.index < replayed
+      ? [`Apply entries ${plan.index + 1} to ${replayed} of the WAL to the source.`]
       : []),
-    `Keep the present database as member/db.damaged.N, and put the source, at index ${plan.index}, in its place.`,
+    `Keep the present database as member/db.damaged.N, and put the source, at index ${Math.max(plan.index, replayed)}, in its place.`,
     plan.step === "install-as-snapshot"
       ? `Record the source as a snapshot in the WAL, which ends at index ${lastIndex}.`
       : `The member applies the rest of the WAL, up to index ${lastIndex}, when it starts.`,
@@ -375,6 +414,13 @@ function addChecksums(committer: Committer): void {
   if (hasChecksums(committer.database)) return;
   committer.defragment();
   while (committer.takeDefragmentationEnd() === undefined) committer.work();
+}
+
+function mustHaveMembers(replica: Replica, recorded: ConfState): void {
+  if (membersText(recorded) !== membersText(replica.confState))
+    throw new RepairError(
+      "the replay ended with other members than the WAL has: pass the member's --max-learners",
+    );
 }
 
 function membersText({ voters, learners }: ConfState): string {

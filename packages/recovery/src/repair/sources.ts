@@ -1,5 +1,6 @@
 /** Puts a copy of the database at the `sourcePath` of a repair, from the backup or from nothing. */
 
+import { hex } from "@etcd-ts/server";
 import { BUCKETS, createDatabase, listWalSnapshots } from "@etcd-ts/storage";
 import type { Archive } from "../archive/archive.ts";
 import { fingerprintIn } from "../archive/batch.ts";
@@ -20,6 +21,7 @@ export interface MatchingTimeline {
  */
 export async function examineBackup(repair: Repair, archive: Archive): Promise<MatchingTimeline | undefined> {
   repair.archivedIndex = undefined;
+  const { clusterId, lastIndex } = repair.evidence;
   const catalogs = (await archive.catalogs()).filter(isBegun);
   const points = catalogs
     .flatMap((catalog) => [...ancestorsOf(catalog)].map((file) => ({ catalog, ...file })))
@@ -28,8 +30,11 @@ export async function examineBackup(repair: Repair, archive: Archive): Promise<M
   for (const run of repair.entriesFrom(1))
     for (const { catalog, last, fingerprint } of points)
       if (fingerprintIn(run, last) === fingerprint) matches.push({ catalog, index: last });
-  repair.archivedIndex = matches.reduce((highest, { catalog }) => Math.max(highest, catalog.head.last), 0);
-  return matches.at(-1);
+  // The WAL may have lost the very entries that would match.
+  const isAhead = ({ head }: Begun) => head.clusterId === hex(clusterId) && head.last > lastIndex;
+  const match = matches.at(-1);
+  if (match !== undefined || !catalogs.some(isAhead)) repair.archivedIndex = match?.catalog.head.last ?? 0;
+  return match;
 }
 
 /** Restores the timeline as far as the WAL cannot take over. */
@@ -53,7 +58,8 @@ export async function fetchBackup(
   } finally {
     replica.close();
   }
-  return { kind: "backup", timeline: catalog.timeline, index };
+  const { failure: checkFailure } = await archive.lastCheck(catalog.timeline);
+  return { kind: "backup", timeline: catalog.timeline, index, checkFailure };
 }
 
 /** An empty database, for a member whose WAL still begins with the cluster's first entry. */

@@ -59,18 +59,23 @@ export async function check(archive: Archive, scratch: Scratch, options: CheckOp
     const { catalog, isRecent } = await recentTimeline(archive, options);
     timeline = catalog.timeline;
     const before = await archive.lastCheck(timeline);
-    const replayed = await replay(archive, catalog, scratch, options).catch(async (error) => {
+    async function recordDamage(error: unknown): Promise<never> {
       if (options.records && error instanceof DamageError)
         await archive
           .recordDamage(catalog.timeline, error.message)
           .catch((cause) => options.onWarning?.(`cannot record the failure: ${errorMessage(cause)}`));
       throw error;
-    });
+    }
+    const replayed = await replay(archive, catalog, scratch, options).catch(recordDamage);
     if (options.depth === "latest" && before.failure !== undefined)
       throw new DamageError(
         `an earlier check failed, and only one of --depth=all can clear that: ${before.failure}`,
       );
     const isHashEqual = await compareWithCluster(replayed, options.cluster);
+    if (isHashEqual === false)
+      await recordDamage(
+        new DamageError(`the backup and the cluster differ at revision ${replayed.digest.revision}`),
+      );
     if (options.records && options.depth === "all")
       await archive.writeRecord(`${timeline}/check`, { passedAtMs: Date.now() } satisfies CheckRecord);
     const unchecked = [
@@ -164,18 +169,16 @@ function mustMatchSnapshot(replayed: Digest, found: Digest, path: string): void 
   }
 }
 
-/** Returns false if the hashes cannot be compared. Throws if they differ. */
+/** Whether the hashes are equal. Undefined if they cannot be compared. */
 async function compareWithCluster(
   { digest, compactRevision }: Replayed,
   cluster?: LiveCluster,
-): Promise<boolean> {
+): Promise<boolean | undefined> {
   const { revision, hashKv } = digest;
   const live = await cluster?.hashKv(revision);
   if (live === "future")
     throw new DamageError(`the backup is of another cluster: this one lacks revision ${revision}`);
   if (typeof live !== "object" || typeof hashKv !== "number" || live.compactRevision !== compactRevision)
-    return false;
-  if (live.hash !== hashKv)
-    throw new DamageError(`the backup and the cluster differ at revision ${revision}`);
-  return true;
+    return undefined;
+  return live.hash === hashKv;
 }

@@ -33,6 +33,7 @@ import { writeRestored } from "./restored-member.ts";
 export interface ConsentOptions extends RestoreOptions {
   /** The members of the new cluster. Default: the voters of the restored point. */
   readonly members?: readonly InitialMember[] | undefined;
+  readonly isDryRun?: boolean;
   readonly nowMs?: () => number;
   /** The random part of the new timeline's name. */
   readonly id?: string;
@@ -58,8 +59,8 @@ export async function consentToRestore(archive: Archive, scratch: Scratch, optio
     clusterId: hex(bootstrapCluster(members[0]!.name, members, token).clusterId),
     consent: { timeline, snapshot, index, newRevision, peerUrls, givenAtMs },
   };
-  await archive.writeRecord(`${token}/origin`, origin);
-  return { ...restored, peerUrls };
+  if (!options.isDryRun) await archive.writeRecord(`${token}/origin`, origin);
+  return { ...restored, peerUrls, newTimeline: token };
 }
 
 export interface EmptyStartParts {

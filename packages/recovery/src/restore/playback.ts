@@ -119,6 +119,7 @@ export class Playback {
     }
     const isAtEnd = replica.index >= this.points.at(-1)!.last;
     if (target.by === "timeMs" && (isDone || isAtEnd)) this.mustHaveOrderedTimes(replica, batches);
+    if (target.by === "timeMs" && isDone) mustHaveTimelyBatch(replica, batches);
     if (isDone) return;
     if (damage !== undefined && !(damage instanceof DamageError)) throw damage;
     // The archive cannot tell an idle cluster from a backup that has stopped.
@@ -206,8 +207,23 @@ export class Playback {
 
   private failure(reason: string, soundIndex: number): DamageError {
     const point = this.points.findLast(({ last }) => last <= soundIndex);
-    return new DamageError(point ? `${reason}; the last restorable point is ${pointText(point)}` : reason);
+    return new DamageError(
+      point
+        ? `${reason}; the last restorable point is ${pointText(point)}, which --revision selects`
+        : reason,
+    );
   }
+}
+
+/** The writes that follow the restored point must be known to be later than its time. */
+function mustHaveTimelyBatch({ index, summary }: Replica, lastRead: readonly Batch[]): void {
+  const next = lastRead.filter(({ last }) => last > index);
+  const timely = next.findIndex(({ isLate }) => !isLate);
+  const late = next.slice(0, timely < 0 ? undefined : timely).at(-1);
+  if (late === undefined || late.revision === summary.revision) return;
+  throw new Error(
+    `the writes after revision ${summary.revision} were uploaded only after a restart, so their times are unknown; choose with --revision`,
+  );
 }
 
 /** Throws a `DamageError` if a field of `found` has another value in `recorded`. */

@@ -33,7 +33,7 @@ export class MemberSource implements Source {
   private readonly nowMs: () => number;
   private buffer = Buffer.allocUnsafeSlow(BATCH_BYTES);
   private length = 0;
-  private readonly batch = { first: 0, last: 0, revision: 0, leases: 0, authRevision: 0 };
+  private readonly batch = { first: 0, last: 0, revision: 0, leases: 0, authRevision: 0, isLate: false };
   private readonly timer = setTimeout(() => this.flush(), BATCH_MS).unref();
   private snapshot: OpenSnapshot | undefined;
 
@@ -59,6 +59,7 @@ export class MemberSource implements Source {
     if (4 + size > this.buffer.length) this.buffer = Buffer.allocUnsafeSlow(4 + size);
     if (this.length === 0) {
       batch.first = entry.index;
+      batch.isLate = !member.isPublished;
       this.timer.refresh();
     }
     this.length = writeEntry(entry, this.buffer, this.buffer.writeUInt32LE(size, this.length));

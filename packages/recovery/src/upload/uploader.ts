@@ -14,7 +14,7 @@
 import { assert, errorMessage, HERE, type Logger } from "@etcd-ts/base";
 import type { Entry } from "@etcd-ts/proto";
 import { committedEntries, type Disk } from "@etcd-ts/storage";
-import type { Archive } from "../archive/archive.ts";
+import { type Archive, UnmarkedError } from "../archive/archive.ts";
 import {
   type AppliedBatch,
   type Batch,
@@ -242,14 +242,11 @@ export class Uploader {
     const { timeline, head, snapshots, segments } = decision.catalog;
     if (head !== undefined && timeline !== current?.timeline)
       this.host.log.info(HERE, "continuing a backup timeline", { timeline });
-    if (
-      head &&
-      current &&
-      head.last > current.head.last &&
-      settings.recipients.length > 0 &&
-      !isEncrypted(head)
-    )
-      this.onFailure("another member uploads without encryption; set --backup-recipients on every member");
+    const isOthers = head !== undefined && current !== undefined && head.last > current.head.last;
+    if (isOthers && head.keys !== archive.keys)
+      this.onFailure(
+        `another member uploads ${isEncrypted(head) ? "for other recipients" : "without encryption"}; set the same --backup-recipients on every member`,
+      );
     for (const { last, fingerprint } of [...snapshots, ...segments])
       if (last > this.conflictIndex && contradicts(fingerprint, backlog.fingerprintAt(last))) {
         this.conflictIndex = last;
@@ -389,7 +386,9 @@ export class Uploader {
   private async removeExpired(catalog: Begun): Promise<void> {
     const { archive, source, host } = this;
     const { timeline } = catalog;
-    const expiry = planExpiry(catalog, host.nowMs() - this.settings.retentionMs);
+    const { retentionMs, snapshotIntervalMs } = this.settings;
+    const laterMin = Math.ceil(retentionMs / snapshotIntervalMs) - 1;
+    const expiry = planExpiry(catalog, host.nowMs() - retentionMs, laterMin);
     if (expiry === undefined || expiry.expired.length === 0) return;
     if (this.soundness?.value !== "yes") this.soundness = await source.isDataSound();
     const isDataSound = this.soundness;
@@ -462,7 +461,11 @@ export class Uploader {
     this.counters.failures++;
     if (!this.warnAfter.hasPassed) return;
     this.warnAfter = this.deadline(WARNING_INTERVAL_MS);
-    this.host.log.warn(HERE, "backup failed", { error: errorMessage(error) });
+    const advice =
+      error instanceof UnmarkedError && error.isMissing
+        ? `. If it is a new location, run "etcdutl backup init ${this.settings.commandWords}"`
+        : "";
+    this.host.log.warn(HERE, "backup failed", { error: errorMessage(error) + advice });
   }
 }
 

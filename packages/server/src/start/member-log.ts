@@ -79,6 +79,12 @@ export function openMemberLog(
   const locked = new LockedWal(disk, directory.wal, "newest");
   try {
     const log = { ...locked.contents, snapshot: locked.position };
+    // Only a database tells a hole in the log from a torn write, and no crash removes the database.
+    if (opened === undefined && log.snapshot.index === 0 && locked.hasBytesAfterEnd())
+      throw new CannotStartError(
+        `${directory.database} is missing, and the log has unreadable records after index ${log.snapshot.index + log.entries.length}`,
+        "database",
+      );
     if (isIncompleteBootstrap(log, opened) && settings.joins === undefined) {
       mustBeSameMember(directory, log.metadata, newCluster(settings));
       locked.close();
@@ -87,12 +93,6 @@ export function openMemberLog(
     let recovery: Recovery | undefined;
     if (needsReceivedDatabase(log, opened)) mustHaveReceivedDatabase(disk, directory, log.snapshot.index);
     else recovery = recoverDatabase(disk, directory, log, opened);
-    // Only a database tells a hole in the log from a torn write, and no crash removes the database.
-    if (opened === undefined && recovery !== undefined && locked.hasBytesAfterEnd())
-      throw new CannotStartError(
-        `${directory.database} is missing, and the log has unreadable records after index ${log.snapshot.index + log.entries.length}`,
-        "database",
-      );
     const v2Data = findV2Data(disk, directory, log, opened);
     if (v2Data !== undefined && !settings.dropsV2Data) throw v2DataError(v2Data);
     const { wal, repair } = locked.openForAppend(settings.wal);

@@ -23,7 +23,7 @@ export {
   pageOverflow,
 } from "./page-layout.ts";
 export { readNode } from "./page-store.ts";
-export { type LostRange, Salvage } from "./salvage.ts";
+export { isInRange, type LostRange, Salvage } from "./salvage.ts";
 export {
   ABSENT,
   type Bucket,

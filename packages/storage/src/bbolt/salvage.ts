@@ -4,7 +4,7 @@
  * those below a damaged branch, and outdated ones in free pages.
  */
 
-import { EMPTY_BYTES, utf8String } from "@etcd-ts/base";
+import { compareBytes, EMPTY_BYTES, utf8String } from "@etcd-ts/base";
 import { DiskError, type DiskFile } from "../disk/disk.ts";
 import {
   childChecksum,
@@ -44,6 +44,10 @@ export interface LostRange {
   readonly lo: Uint8Array;
   /** Undefined: to the end. */
   readonly hi: Uint8Array | undefined;
+}
+
+export function isInRange({ lo, hi }: LostRange, key: Uint8Array): boolean {
+  return compareBytes(key, lo) >= 0 && (hi === undefined || compareBytes(key, hi) < 0);
 }
 
 export type VisitSalvaged = (key: Uint8Array, value: Uint8Array) => void;

@@ -6,7 +6,7 @@ metadata:
   name: {{ .Release.Name }}-backup-init
   {{- include "etcd.metadata" . | nindent 2 }}
   annotations:
-    helm.sh/hook: pre-install,pre-upgrade
+    helm.sh/hook: pre-install
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 spec:
   backoffLimit: 1

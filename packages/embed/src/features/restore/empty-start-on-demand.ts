@@ -44,6 +44,8 @@ export async function prepareEmptyStart(context: LoadContext): Promise<"bootstra
     askPeers: async () => (await Promise.all(others.map((url) => ask(client, url)))).flat(),
     nowMs: Date.now,
   });
+  const lacksKey = config.backupRecipients.length > 0 && config.backupIdentityFile === "";
+  const keyAdvice = lacksKey ? "restart every member with --backup-identity-file, and " : "";
   try {
     for (let warned: { reason: string; atMs: number } | undefined; ; ) {
       const decision = await start.attempt();
@@ -59,7 +61,7 @@ export async function prepareEmptyStart(context: LoadContext): Promise<"bootstra
         warned = { reason, atMs: performance.now() };
         const advice =
           command &&
-          `${CONDITIONS[command]}, run "etcdutl backup ${command} ${backupWords(config, command)}"`;
+          `${CONDITIONS[command]}, ${command === "init" ? "" : keyAdvice}run "etcdutl backup ${command} ${backupWords(config, command)}"`;
         log.warn(HERE, "waiting for an operator, or for a volume", { reason, ...(advice && { advice }) });
         context.onOperatorNeeded?.(advice ? `${reason}; ${advice}` : reason);
       }
