@@ -44,17 +44,14 @@ test("three members serve a put and a watch without output, and the process exit
   assert.deepEqual({ stdout, stderr }, { stdout: "v 0\n", stderr: "" });
 });
 
-test("--auto-repair rejects a data directory that is in use, and repairs a damaged one", async () => {
+test("--auto-repair rejects a data directory that is in use, and finds a damaged one", async () => {
   const options = { dataDir: join(scratch, "repaired"), flags: { "auto-repair": true } };
   await using etcd = await startEtcd(options);
-  // The value gets a page of its own, so the consistent index stays readable.
-  const value = "intact".padEnd(5000, ".");
-  await etcd.client().put("k", value);
+  await etcd.client().put("k", "intact");
   await assert.rejects(startEtcd(options), /is in use by another member/);
   await etcd.stop();
   changeValue(options, "intact", "broken");
-  await etcd.start();
-  assert.equal((await etcd.client().get("k"))?.value, value);
+  await assert.rejects(etcd.start(), /is damaged.*not repaired: .* no --backup-url/);
 });
 
 test("a data directory outlives a kill and a close, and child processes inherit no port or lock", async (t) => {

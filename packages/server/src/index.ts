@@ -42,6 +42,7 @@ export {
   memberKey,
 } from "./membership/member-record.ts";
 export { confStateOf, Membership } from "./membership/membership.ts";
+export { quorumOf } from "./membership/reconfiguration-rules.ts";
 export { isAbove as isVersionAbove } from "./membership/version-order.ts";
 export { serverFamilies } from "./metric-families/server-families.ts";
 export { OperationTable } from "./metrics/operation-times.ts";

@@ -37,7 +37,7 @@ async function keysOf(member: Member): Promise<string[]> {
 
 for (const snapshotCount of [5, 1000])
   test(`the cluster that --force-new-cluster left is no source (--snapshot-count=${snapshotCount})`, async (t) => {
-    const flags = ["--auto-repair", `--snapshot-count=${snapshotCount}`];
+    const flags = [`--snapshot-count=${snapshotCount}`];
     const cluster = await Cluster.startIn(t, 3, { program: ours("etcd"), flags });
     const [m1, m2, m3] = cluster.members as [Member, Member, Member];
     await Promise.all([m1.stop("SIGKILL"), m2.stop("SIGKILL"), m3.stop("SIGKILL")]);
@@ -49,6 +49,7 @@ for (const snapshotCount of [5, 1000])
     await fill(m2, "left", 20);
     changeValue(m1, "forced-1;", "FORCED-1;");
     await assert.rejects(repair(m1, `--from-peer=${m2.clientUrl}`, "--dry-run"), /which the WAL has removed/);
+    await repair(m1, "--trust-source");
     assert.deepEqual(await keysOf(await m1.start()), ["forced/0", "forced/1", "forced/2"]);
   });
 
@@ -115,19 +116,19 @@ function damageDisk(member: Member, text: string): void {
 }
 
 test("a hole in the WAL is not taken for its end, and a refusal changes nothing", async (t) => {
-  const member = await single(t, "--auto-repair");
+  const member = await single(t, "--auto-repair", `--backup-url=${await newLocation()}`);
   await fill(member, "key", 100);
   await member.stop();
   damageDisk(member, "key-30;");
   const before = contentOf(member.dataDir);
-  await assert.rejects(member.start(), /not repaired: the WAL ends at index \d+, but may have had more/);
+  await assert.rejects(member.start(), /not repaired: the backup: .* the end of the WAL is lost/);
   await assert.rejects(repair(member), /may have had more.*--accept-data-loss/);
-  assert.match(await repair(member, "--accept-data-loss", "--dry-run"), /kept\? UNKNOWN/);
+  assert.match(await repair(member, "--trust-source", "--accept-data-loss", "--dry-run"), /kept\? UNKNOWN/);
   assert.deepEqual(contentOf(member.dataDir), before);
   rmSync(databaseOf(member));
-  member.flags.pop();
+  member.flags.length = 0;
   await assert.rejects(member.start(), /is missing, and the log has unreadable records/);
-  await repair(member, "--accept-data-loss");
+  await repair(member, "--trust-source", "--accept-data-loss");
   assert.ok(readdirSync(walOf(member)).some((name) => name.endsWith(".broken")));
 });
 
@@ -150,7 +151,7 @@ test("a repair by root leaves the files to their owner", { skip: process.getuid?
   await member.stop();
   rmSync(join(member.dataDir, "member/snap"), { recursive: true });
   await mustRun("chown", ["-R", "1234:5678", member.dataDir]);
-  await repair(member, "--accept-data-loss");
+  await repair(member, "--trust-source", "--accept-data-loss");
   for (const name of readdirSync(member.dataDir, { recursive: true, encoding: "utf8" })) {
     const { uid, gid } = statSync(join(member.dataDir, name));
     assert.deepEqual([name, uid, gid], [name, 1234, 5678]);
@@ -168,5 +169,28 @@ test("a WAL that an earlier release has applied under other rules is not taken f
   await etcdctl(await member.start(ours("etcd")), "defrag");
   await member.stop();
   changeValue(member, "key-1;", "KEY-1;");
-  await assert.rejects(repair(member), /other data in bucket "authUsers".*--trust-source/);
+  await assert.rejects(repair(member), /no other release has applied it.*--trust-source/);
+  await assert.rejects(
+    repair(member, "--trust-source"),
+    /other data in bucket "authUsers".*--accept-data-loss/,
+  );
+});
+
+test("a voter is not taken for the only one because an addition of learners was once rejected", async (t) => {
+  const cluster = await Cluster.startIn(t, 1, { program: ours("etcd") });
+  const [m1] = cluster.members as [Member];
+  const m2 = await cluster.extend();
+  const add = (url: string) => etcdctl(m1, "member", "add", "m2", "--learner", `--peer-urls=${url}`);
+  const idIn = (output: string) => /Member +(\w+) added/.exec(output)![1]!;
+  const other = idIn(await add("http://127.0.0.1:1"));
+  await assert.rejects(add(m2.peerUrl), /too many learner members/);
+  await etcdctl(m1, "member", "remove", other);
+  const id = idIn(await add(m2.peerUrl));
+  m2.launch();
+  await eventually(() => etcdctl(m1, "member", "promote", id));
+  await fill(m1, "key", 20);
+  await Promise.all([m1.stop(), m2.stop()]);
+  changeValue(m1, "key-1;", "KEY-1;");
+  const backup = `--from-backup=${await newLocation()}`;
+  await assert.rejects(repair(m1, backup), /only the other voters can tell/);
 });

@@ -92,9 +92,13 @@ test("a member with a changed value exits with the next command, which loses no 
   damage(member);
   const damaged = readFileSync(databaseOf(member));
   await assertExits(member, /snap\/db: page \d+ at offset \d+ is damaged.*etcdutl repair --data-dir/);
-  assert.match(await repair(member, "--dry-run"), /Apply entries 1 to \d+ of the WAL.*was not changed/s);
+  await assert.rejects(runAdvised(member.log, "etcdutl repair"), /add --trust-source/);
+  assert.match(
+    await repair(member, "--trust-source", "--dry-run"),
+    /Apply entries 1 to \d+ of the WAL.*was not changed/s,
+  );
   assert.ok(readFileSync(databaseOf(member)).equals(damaged));
-  await runAdvised(member.log, "etcdutl repair");
+  await repair(member, "--trust-source");
   assert.ok(readFileSync(join(member.dataDir, "member/db.damaged.1")).equals(damaged));
   await assertHas(await member.start(), 30);
   await assert.rejects(repair(member, "--timeout=1ms"), /is in use/);
@@ -205,7 +209,7 @@ test("two of three members are not repaired without an operator, and one is", as
     repair(m1, `--from-peer=${m3.clientUrl}`),
     /m2.* has not confirmed a new entry.*Start all other voters.*--accept-data-loss/,
   );
-  await repair(m1, `--from-peer=${m3.clientUrl}`, "--accept-data-loss");
+  await repair(m1, `--from-peer=${m3.clientUrl}`, "--trust-source", "--accept-data-loss");
   await assertHas(await m1.start(), 30);
   await assertHas(await m2.start(), 30);
   assert.match(m2.log, /"repaired the database","source":"the leader"/);

@@ -121,7 +121,9 @@ test("a single member loses no write when it is rebuilt from its WAL", () => {
   write(run, 35);
   const member = run.leader;
   damage(member);
-  assert.throws(() => repairIfDamaged(member, startEmpty, NO_OVERRIDES), { needs: ["acceptsDataLoss"] });
+  assert.throws(() => repairIfDamaged(member, startEmpty, NO_OVERRIDES), {
+    needs: ["trustsSource", "acceptsDataLoss"],
+  });
   assert.equal(repairIfDamaged(member, startEmpty, ALL_OVERRIDES), "replay");
   member.boot();
   write(run, 1);

@@ -60,7 +60,9 @@ export function askLeader(
   return () => {
     if (newEntryIndex === undefined || simulated.member !== leader) return undefined;
     const terms = termsOfVoters(leader, damaged, newEntryIndex);
-    return terms && { newEntryIndex, terms };
+    // Only `recovery/` corrupts members, and it replaces these hashes with real ones.
+    const hash = { hash: 0, compactRevision: 0 };
+    return terms && { newEntryIndex, terms, hash, otherHashes: [hash] };
   };
 }
 

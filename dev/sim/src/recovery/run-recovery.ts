@@ -400,6 +400,8 @@ class RecoveryRun implements World {
     leader.disk.writeFile(DIRECTORY.database, bytes.fill(0, 80, 88).fill(0, 4096 + 80, 4096 + 88));
     leader.simulated.comparesCheckpoints = false;
     this.corruptMember = leader;
+    // After a gap, no snapshot is taken of a database that may be corrupt.
+    this.mayRefuse = true;
     leader.boot();
     site.pass(100);
     site.cluster.leader?.simulated.dispatch((member) => member.moveLeader(leader.id, () => {}));

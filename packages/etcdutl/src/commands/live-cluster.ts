@@ -11,7 +11,7 @@ type Etcd = Awaited<ReturnType<typeof connectTo>>;
 
 const STATUS_TIMEOUT_MS = 3000;
 const POLL_MS = 100;
-const HASH_TIMEOUT_MS = 60_000;
+const HASH_TIMEOUT_MS = 600_000;
 
 /** A flag that is not set has the value of etcdctl's variable. */
 export async function connectTo(endpoints: string[], flags: ConnectionFlags) {

@@ -120,7 +120,9 @@ function adviceFor({ needs }: RepairError, repair: Repair, flags: Flags): string
     );
   if (needs.includes("trustsSource"))
     advice.push(
-      "If you know that the source is sound, and that the cluster was not restored since, add --trust-source",
+      otherVoters?.length === 0 && SOURCES.every(([source]) => flags[source] === "")
+        ? "Name a backup with --from-backup, or if only this release has run the member, add --trust-source"
+        : "If you know that the source is sound, and that the cluster was not restored since, add --trust-source",
     );
   if (needs.includes("acceptsDataLoss"))
     advice.push(

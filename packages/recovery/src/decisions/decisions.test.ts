@@ -184,6 +184,23 @@ test("a running cluster takes an empty member only if that has never run in it",
   );
 });
 
+test("a member joins a restored cluster only if each of its possible quorums has a witness", () => {
+  function decide(size: number, witnesses: number) {
+    const members = Array.from({ length: size }, (_, i) => ({
+      id: BigInt(i),
+      name: "",
+      peerUrls: [`http://m${i + 1}:2380`],
+      clientUrls: i === 0 ? [] : ["url"],
+      isLearner: false,
+    }));
+    return decideByPeers(MEMBER, Array(witnesses).fill({ clusterId: "restored", members }))?.kind;
+  }
+  assert.deepEqual(
+    [decide(3, 1), decide(3, 2), decide(5, 2), decide(5, 3)],
+    ["wait", "join", "wait", "join"],
+  );
+});
+
 test("a database is sound by checksums or by a peer's hash, unless more peers contradict it", () => {
   const hash = { hash: 1, compactRevision: 5 };
   const [changed, incomparable] = [
@@ -199,7 +216,7 @@ test("a database is sound by checksums or by a peer's hash, unless more peers co
     assert.equal(isDataSound({ hasCorruptAlarm: false, hasChecksums, hash, otherHashes }).value, expected);
 });
 
-test("a repair from a peer needs an override for v2 data, unknown members, or a differing database", () => {
+test("a repair from a peer needs an override for an unconfirmed hash, v2 data, unknown members, or differing data", () => {
   const members = [1n, 2n].map((id) => ({
     id,
     name: "m",
@@ -250,8 +267,15 @@ test("a repair from a peer needs an override for v2 data, unknown members, or a 
     );
     return decision.kind === "reject" ? decision.needs : decision.kind;
   };
+  const three = { ...source, members: [...members, { ...members[0]!, id: 3n }] };
+  const seen = { ...from, terms: new Map([2n, 3n].map((id) => [id, 2])) };
+  const unconfirmed = decideRepair(member, three, seen, NO_OVERRIDES);
+  assert.match(
+    unconfirmed.kind === "reject" ? unconfirmed.reason : "",
+    /no other voter has confirmed its hash/,
+  );
   assert.deepEqual(
     [needs({}), needs({ v2Data: "found" }), needs({ membership: undefined }), needs({}, "key")],
-    ["repair", ["acceptsDataLoss"], ["trustsSource"], ["trustsSource"]],
+    ["repair", ["acceptsDataLoss"], ["trustsSource"], ["acceptsDataLoss"]],
   );
 });

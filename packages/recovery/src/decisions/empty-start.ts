@@ -6,7 +6,7 @@
  * for one point and one cluster, and each member can use it once.
  */
 
-import { bootstrapCluster, hex, type InitialMember, type MemberRecord } from "@etcd-ts/server";
+import { bootstrapCluster, hex, type InitialMember, type MemberRecord, quorumOf } from "@etcd-ts/server";
 import { type Catalog, type Consent, isBegun, pointText } from "../archive/catalog.ts";
 import { supersedesAll } from "./upload.ts";
 
@@ -43,7 +43,10 @@ export type StartDecision =
   | { readonly kind: "wait"; readonly reason: string; readonly command?: "init" | "restore-cluster" }
   | { readonly kind: "refuse"; readonly reason: string };
 
-/** A running cluster decides. Returns undefined if no peer is known to be in one. */
+/**
+ * A running cluster decides. `peers` has at most one report from each. Returns undefined if no peer
+ * is known to be in one.
+ */
 export function decideByPeers(member: EmptyMember, peers: readonly PeerReport[]): StartDecision | undefined {
   // Publishing takes a quorum, so a cluster without a published member has never served.
   const running = peers.filter(({ members }) => members.some(isPublished));
@@ -56,14 +59,21 @@ export function decideByPeers(member: EmptyMember, peers: readonly PeerReport[])
   const published = records.find(isPublished);
   if (published)
     return { kind: "refuse", reason: `member ${hex(published.id)} has already been bootstrapped` };
-  const { clusterId } = running[0]!;
+  const { clusterId, members } = running[0]!;
   if (records.length === 0)
     return {
       kind: "refuse",
       reason: `the peers belong to the running cluster ${clusterId}, and this is no member of it`,
     };
-  // Another ID is that of a cluster which was restored without this member.
-  return { kind: clusterId === clusterIdOf(member, member.token) ? "bootstrap" : "join" };
+  // A peer that lags can miss the publication. Upstream has that risk for a first start too.
+  if (clusterId === clusterIdOf(member, member.token)) return { kind: "bootstrap" };
+  // Another ID is that of a cluster which was restored without this member, where upstream would
+  // stay out. So every quorum that this member could have been in must have a witness.
+  const voters = members.filter(({ isLearner }) => !isLearner).length;
+  const witnesses = running.filter((peer) => peer.clusterId === clusterId).length;
+  if (witnesses > voters - quorumOf(voters)) return { kind: "join" };
+  const reason = `only ${witnesses} of the other members of cluster ${clusterId} respond, so this one may have run there, and lost its data`;
+  return { kind: "wait", reason };
 }
 
 /** For a member that has found no running cluster. */

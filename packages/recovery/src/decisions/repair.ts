@@ -38,7 +38,10 @@ export interface MemberEvidence {
   readonly databaseIndex: number | undefined;
   /** The members at the commit index. Undefined if the WAL does not tell. */
   readonly membership: MembershipSnapshot | undefined;
-  /** The other voters, at the commit index or later. Undefined if the WAL does not tell. */
+  /**
+   * The others that may be voters, at the commit index or later. Undefined if the WAL does not
+   * tell.
+   */
   readonly otherVoters: readonly bigint[] | undefined;
   /** Where the WAL or its snapshot has data of the v2 API, which no database holds. */
   readonly v2Data: string | undefined;
@@ -135,13 +138,14 @@ export function decideRepair(
   assert(member.snapshotIndex <= member.lastIndex, "a WAL ends at or after its snapshot");
   const step = stepFor(member, source);
   const isSameHistory = isOfSameHistory(member, source, from);
-  const isSound = isSourceSound(source, from);
+  const isSound = isSourceSound(member, source, from);
   const isComplete = isStateComplete(member, source, from);
   const questions = [
     { verdict: isSameHistory, override: "trustsSource" },
     { verdict: isSound, override: "trustsSource" },
     { verdict: isUsable(member, source, from), override: "trustsSource" },
     { verdict: isComplete, override: "acceptsDataLoss" },
+    { verdict: agreesWithDatabase(source), override: "acceptsDataLoss" },
     { verdict: keepsV2Data(member, step), override: "acceptsDataLoss" },
   ] as const;
   const contradicted = questions.find(({ verdict }) => verdict.value === "no");
@@ -257,26 +261,35 @@ function membershipMismatch({ id, hardState, membership }: MemberEvidence, sourc
   return undefined;
 }
 
-function isSourceSound(source: SourceEvidence, from: Provenance): Verdict {
-  const { hasChecksums, corruptMembers, differingBucket } = source;
+function isSourceSound(member: MemberEvidence, source: SourceEvidence, from: Provenance): Verdict {
+  // No file records which release has applied an entry, and releases differ in rare cases.
+  if (from.kind === "wal")
+    return unknown("a replay of the whole WAL gives the same data only if no other release has applied it");
   const peer = from.kind === "peer" ? from : undefined;
+  const otherVoters = source.members.filter(
+    ({ id, isLearner }) => !isLearner && id !== member.id && id !== peer?.memberId,
+  );
   const verdict = isDataSound({
     // Other sources do not tell which member they are from.
-    hasCorruptAlarm: corruptMembers.some((id) => id === 0n || id === (peer?.memberId ?? id)),
-    hasChecksums,
+    hasCorruptAlarm: source.corruptMembers.some((id) => id === 0n || id === (peer?.memberId ?? id)),
+    // Checksums miss what was wrong before they were added, and a copy would give that a majority.
+    hasChecksums: source.hasChecksums && (peer === undefined || otherVoters.length === 0),
     hash: peer?.hash,
     otherHashes: peer?.otherHashes ?? [],
   });
   const corrupt = (reason: string) => `the source may be corrupt: ${reason}`;
   if (verdict.value === "no") return no(corrupt(verdict.reason));
-  if (differingBucket !== undefined)
-    return unknown(
-      `the source and the WAL give other data in bucket "${differingBucket}" than the readable part of the database has, so one of them is corrupt, or an earlier release has applied the WAL differently`,
-    );
   if (from.kind === "backup" && from.checkFailure !== undefined)
     return unknown(corrupt(`a check of the backup has failed: ${from.checkFailure}`));
-  if (from.kind === "wal") return yes("it is empty");
-  return verdict.value === "yes" ? verdict : unknown(corrupt(verdict.reason));
+  if (verdict.value === "yes") return verdict;
+  return unknown(corrupt(source.hasChecksums ? "no other voter has confirmed its hash" : verdict.reason));
+}
+
+function agreesWithDatabase({ differingBucket }: SourceEvidence): Verdict {
+  if (differingBucket === undefined) return yes("no readable page differs");
+  return unknown(
+    `the source and the WAL give other data in bucket "${differingBucket}" than the readable part of the database has: one of them is corrupt or of another history, or another release has applied the WAL`,
+  );
 }
 
 /** Whether the WAL can continue the source. */

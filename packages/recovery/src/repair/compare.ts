@@ -1,13 +1,14 @@
 /**
  * Compares a rebuilt database with what is readable of the damaged one, at the same index. A
  * complete log does not prove an equal state: an earlier release may have applied its entries under
- * other rules, and a snapshot may be corrupt.
+ * other rules, and a snapshot may be corrupt. Nor does an equal result, since damaged pages are
+ * left out, so this can only prevent a repair.
  */
 
 import { createHash } from "node:crypto";
 import { type DiskFile, decodeRecordKey, isInRange, type LostRange, Salvage } from "@etcd-ts/storage";
 
-const COMPARED = ["key", "lease", "alarm", "auth", "authUsers", "authRoles"];
+const COMPARED = ["key", "lease", "alarm", "authUsers", "authRoles"];
 
 /** The first bucket that differs. Records before `compactRevision` may be half removed. */
 export function differingBucket(

@@ -8,9 +8,17 @@
  * interruption the member either still has its damaged database, or its start completes the repair.
  */
 
-import { assert, utf8String } from "@etcd-ts/base";
+import { assert, EMPTY_BYTES, utf8String } from "@etcd-ts/base";
 import { removeCheckpoint } from "@etcd-ts/mvcc";
-import { AlarmType, type ConfState, decodeAlarmMember, type Entry } from "@etcd-ts/proto";
+import {
+  AlarmType,
+  ConfChangeType,
+  type ConfState,
+  decodeAlarmMember,
+  decodeConfChange,
+  type Entry,
+  EntryType,
+} from "@etcd-ts/proto";
 import {
   confStateOf,
   type FoundLog,
@@ -229,13 +237,8 @@ export class Repair {
   private examineMember(): Repair["found"] {
     const { metadata, hardState, snapshot, entries } = this.log;
     const membership = this.membersAt(hardState.commit);
-    // An uncommitted change may or may not have taken effect.
-    const members = membership && [
-      ...membership.members,
-      ...this.membersAt(Number.POSITIVE_INFINITY)!.members,
-    ];
     const isVoter = membership?.members.some(({ id, isLearner }) => id === metadata.nodeId && !isLearner);
-    const others = members?.filter(({ id, isLearner }) => id !== metadata.nodeId && !isLearner);
+    const others = this.possibleVoters()?.filter((id) => id !== metadata.nodeId);
     return {
       id: metadata.nodeId,
       clusterId: metadata.clusterId,
@@ -249,8 +252,26 @@ export class Repair {
       membership,
       v2Data: findV2Data(this.disk, this.directory, this.log, undefined),
       // A member that is still joining has not seen its voters yet.
-      otherVoters: isVoter || others?.length ? others?.map(({ id }) => id) : undefined,
+      otherVoters: isVoter || others?.length ? others : undefined,
     };
+  }
+
+  /**
+   * Whether a change was accepted depends on flags, and an uncommitted one may have taken effect.
+   * So every addition counts, and only a committed removal does.
+   */
+  private possibleVoters(): bigint[] | undefined {
+    const members = this.snapshotMembers()?.members;
+    if (members === undefined) return undefined;
+    const voters = new Set(members.filter(({ isLearner }) => !isLearner).map(({ id }) => id));
+    for (const { type, index, data = EMPTY_BYTES } of this.log.entries) {
+      if (type !== EntryType.ConfChange) continue;
+      const change = decodeConfChange(data);
+      if (change.type === ConfChangeType.AddNode) voters.add(change.nodeId);
+      if (change.type === ConfChangeType.RemoveNode && index <= this.log.hardState.commit)
+        voters.delete(change.nodeId);
+    }
+    return [...voters];
   }
 
   private examineSource(source: OpenedDatabase): SourceEvidence {

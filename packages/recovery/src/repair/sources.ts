@@ -37,7 +37,7 @@ export async function examineBackup(repair: Repair, archive: Archive): Promise<M
   return match;
 }
 
-/** Restores the timeline as far as the WAL cannot take over. */
+/** Restores the timeline as far as it matches the WAL, because its replay checks each revision. */
 export async function fetchBackup(
   repair: Repair,
   archive: Archive,
@@ -50,8 +50,7 @@ export async function fetchBackup(
       `no timeline of the backup has entries of this WAL, which begins at index ${first}: the backup is of another cluster, or ends before`,
     );
   const { catalog, index } = match;
-  const snapshot = catalog.snapshots.findLast((file) => file.last <= index);
-  const target = { by: "last", value: Math.max(snapshot?.last ?? 0, Math.min(index, first - 1)) } as const;
+  const target = { by: "last", value: index } as const;
   const { replica } = await replayTo(archive, catalog, target, repair.disk, repair.prepareSource(), hooks);
   try {
     replica.commit();

@@ -69,6 +69,6 @@ function isStarted({ name }: MemberRecord): boolean {
   return name !== "";
 }
 
-function quorumOf(voters: number): number {
+export function quorumOf(voters: number): number {
   return Math.floor(voters / 2) + 1;
 }

@@ -3,7 +3,7 @@
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import { setTimeout as delay } from "node:timers/promises";
-import { errorMessage } from "@etcd-ts/base";
+import { errorMessage, type Logger } from "@etcd-ts/base";
 import { PeerClient, parseInitialCluster } from "@etcd-ts/peer";
 import { type PeerProvenance, type Repair, storeSnapshot } from "@etcd-ts/recovery";
 import { decodeMemberList, hex } from "@etcd-ts/server";
@@ -17,7 +17,7 @@ import { DATABASE_PATH, REJECTIONS } from "./database-endpoint.ts";
 const LEADER_WAIT = 15;
 const RETRY_MS = 200;
 const IDLE_TIMEOUT_MS = 30_000;
-const HASH_TIMEOUT_MS = 60_000;
+const HASH_TIMEOUT_MS = 600_000;
 
 export async function fetchFromLeader(repair: Repair, { config, log }: LoadContext): Promise<PeerProvenance> {
   const { id, clusterId } = repair.evidence;
@@ -29,18 +29,20 @@ export async function fetchFromLeader(repair: Repair, { config, log }: LoadConte
       peerUrls(repair, config),
       LEADER_WAIT * config.electionTimeout,
     );
-    await storeSnapshot(repair.disk, repair.prepareSource(), response, true);
     const header = (name: string) => String(response.headers[name]);
     const memberId = BigInt(`0x${header("x-server-from")}`);
     const terms = header("x-etcd-terms")
       .split(",")
       .map((pair) => pair.split("="));
-    const listed = await client.request(url, { path: "/members", timeoutMs: IDLE_TIMEOUT_MS });
-    // Without the list there are no hashes, which leaves the question to the checksums.
-    const members = (listed.ok && decodeMemberList(listed.body.toString())) || [];
-    const voters = members.filter((member) => member.id !== id && !member.isLearner);
-    const asking = { id, requestTimeoutMs: HASH_TIMEOUT_MS };
-    const hashes = await fetchPeerHashes(client, asking, voters, Number(header("x-etcd-revision")), log);
+    const fetchHashes = () => hashesOfVoters(client, url, id, Number(header("x-etcd-revision")), log);
+    // A compaction during a long transfer would make that revision unavailable.
+    const [early] = await Promise.all([
+      fetchHashes(),
+      storeSnapshot(repair.disk, repair.prepareSource(), response, true),
+    ]);
+    // A follower may not have applied that revision at first.
+    const isComplete = early.length > 0 && early.every(({ result }) => result !== undefined);
+    const hashes = isComplete ? early : await delay(RETRY_MS).then(fetchHashes);
     return {
       kind: "peer",
       memberId,
@@ -53,6 +55,14 @@ export async function fetchFromLeader(repair: Repair, { config, log }: LoadConte
   } finally {
     client.close();
   }
+}
+
+/** `url` is the leader's, and `id` is that of the damaged member. */
+async function hashesOfVoters(client: PeerClient, url: string, id: bigint, revision: number, log: Logger) {
+  const listed = await client.request(url, { path: "/members", timeoutMs: IDLE_TIMEOUT_MS });
+  const members = (listed.ok && decodeMemberList(listed.body.toString())) || [];
+  const voters = members.filter((member) => member.id !== id && !member.isLearner);
+  return await fetchPeerHashes(client, { id, requestTimeoutMs: HASH_TIMEOUT_MS }, voters, revision, log);
 }
 
 /** From the WAL and its snapshot file, and from the flags in case those are outdated or lost. */

@@ -22,9 +22,7 @@ const WARNING_INTERVAL_MS = 30_000;
 export async function prepareEmptyStart(context: LoadContext): Promise<"bootstrap" | "join" | "has-data"> {
   const { config, log } = context;
   const initialCluster = initialClusterOf(context);
-  const others = initialCluster
-    .filter(({ name }) => name !== config.name)
-    .flatMap(({ peerUrls }) => peerUrls);
+  const others = initialCluster.filter(({ name }) => name !== config.name);
   const client = new PeerClient(peerDialOptions(config, log));
   const start = new EmptyStart({
     disk: new RealDisk(),
@@ -41,7 +39,7 @@ export async function prepareEmptyStart(context: LoadContext): Promise<"bootstra
       await readKeys(config.backupSecretFile, config.backupIdentityFile),
     ),
     log,
-    askPeers: async () => (await Promise.all(others.map((url) => ask(client, url)))).flat(),
+    askPeers: async () => (await Promise.all(others.map((peer) => askPeer(client, peer)))).flat(),
     nowMs: Date.now,
   });
   const lacksKey = config.backupRecipients.length > 0 && config.backupIdentityFile === "";
@@ -83,6 +81,11 @@ function initialClusterOf({ config }: LoadContext): InitialMember[] {
   const error = validateInitialCluster(cluster.value, config.name);
   if (error !== undefined) throw new Error(error);
   return [...cluster.value].map(([name, urls]) => ({ name, peerUrls: urls.map(({ text }) => text) }));
+}
+
+async function askPeer(client: PeerClient, { peerUrls }: InitialMember): Promise<PeerReport[]> {
+  const reports = await Promise.all(peerUrls.map((url) => ask(client, url)));
+  return reports.flat().slice(0, 1);
 }
 
 async function ask(client: PeerClient, url: string): Promise<PeerReport[]> {
