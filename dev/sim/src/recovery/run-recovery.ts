@@ -36,6 +36,8 @@ const RESTART_ROUNDS = 4;
 const KEY = /w\/[0-9a-f]{8};/g;
 const CORRUPT = "VALUE of";
 const TAG_BYTES = 32;
+/** More than any segment of a run uses. */
+const SEGMENT_BYTES_MAX = 256 * 1024;
 /** The part of a message that names its decision. */
 const LOGGED_DECISIONS =
   /^(started|continuing) a backup timeline|^archived a snapshot.*reason":"[^"]*|^removed expired|^the backup has a gap|is of cluster|has writes that this cluster lacks|older than this member's log|may be corrupt|last check of the backup failed/;
@@ -568,7 +570,17 @@ class RecoveryRun implements World {
 
 function copyFiles(from: FaultyDisk, to: FaultyDisk, path = DIRECTORY.member): void {
   if (!from.exists(path)) return;
-  if (!from.isDirectory(path))
-    return to.writeFile(path, path === DIRECTORY.database ? usedPages(from) : from.readFile(path));
+  if (path === DIRECTORY.database) return to.writeFile(path, usedPages(from));
+  if (path.endsWith(".wal")) return to.writeFile(path, segmentOf(from, path));
+  if (!from.isDirectory(path)) return to.writeFile(path, from.readFile(path));
   for (const name of from.list(path)) copyFiles(from, to, `${path}/${name}`);
+}
+
+/** A restore preallocates 64 MB, which would take most of a run's time to copy. */
+function segmentOf(disk: FaultyDisk, path: string): Uint8Array {
+  const file = disk.open(path, "read");
+  const bytes = new Uint8Array(Math.min(file.size(), SEGMENT_BYTES_MAX));
+  file.read(bytes, 0, bytes.length, 0);
+  file.close();
+  return bytes;
 }
