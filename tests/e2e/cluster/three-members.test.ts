@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { rmSync } from "node:fs";
+import { mkdirSync, rmSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
@@ -162,6 +162,10 @@ test("a member of a new cluster that has lost its disk does not bootstrap again:
     const lost = cluster.members[2]!;
     await lost.stop();
     rmSync(lost.dataDir, { recursive: true });
+    lost.launch();
+    assert.equal((await lost.ended()).code, 1);
+    assert.match(lost.log, /"error":"member [\da-f]+ has already been bootstrapped"/);
+    mkdirSync(`${lost.dataDir}/member`, { recursive: true });
     lost.launch();
     assert.equal((await lost.ended()).code, 1);
     assert.match(lost.log, /"error":"member [\da-f]+ has already been bootstrapped"/);

@@ -400,9 +400,11 @@ for (const minor of ["3.5", "3.6", "3.7"] as const) {
       await m1.stop();
       truncateSync(databaseOf(m1), 0);
       await fill(m2, 20 * round, 20 * round + 20);
-      assert.match(await repair(m1, `--from-peer=${m2.clientUrl}`), /Record the source as a snapshot/);
+      const from = `--from-peer=${m2.clientUrl}`;
+      await assert.rejects(repair(m1, from), /it has no page checksums.*--trust-source/);
+      assert.match(await repair(m1, from, "--trust-source"), /Record the source as a snapshot/);
       await assertHas(await m1.start(program), 20 * round + 20);
-      assert.equal(await hasChecksums(m1), program === ours("etcd"));
+      assert.equal(await hasChecksums(m1), false);
     }
   });
 }

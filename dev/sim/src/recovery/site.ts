@@ -107,7 +107,8 @@ export class Site {
 
   /** What the running members respond to `GET /members`. */
   reports(): PeerReport[] {
-    return this.cluster.running.map(({ simulated }) => ({
+    return this.cluster.running.map(({ name, simulated }) => ({
+      url: `http://${name}:2380`,
       clusterId: hex(simulated.member!.options.clusterId),
       members: simulated.member!.membership.list(),
     }));

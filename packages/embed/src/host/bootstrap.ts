@@ -8,10 +8,16 @@ import { findCluster, type JoinedCluster, showInitialCluster, validateInitialClu
 import { computeMemberId } from "@etcd-ts/server";
 import { dataDirectory, RealDisk, walExists } from "@etcd-ts/storage";
 import type { Config } from "../config/config.ts";
-import type { DirKind } from "../config/data-dir.ts";
 import { LoggedStartError, logStartFailure, type StartFailure } from "../config/start-checks.ts";
 import type { LoadContext } from "../features/feature.ts";
 import { peerDialOptions } from "./peer-dial-options.ts";
+
+/**
+ * Only a WAL shows that a member has run. `member/` can be emptied, or be left by a failed start.
+ */
+export function hasWal({ dataDir, walDir }: Config): boolean {
+  return walExists(new RealDisk(), dataDirectory(dataDir, walDir).wal);
+}
 
 /** Fills in `initialCluster`. With a discovery service, it lists only this member at first. */
 export async function withInitialCluster(config: Config, log: Logger): Promise<Config> {
@@ -30,17 +36,13 @@ export async function withInitialCluster(config: Config, log: Logger): Promise<C
 /** Returns the final configuration, and the running cluster if the member joins one. */
 export async function prepareStart(
   context: LoadContext,
-  kind: DirKind,
 ): Promise<{ config: Config; found: JoinedCluster | undefined }> {
   const { log } = context;
   let { config } = context;
-  let asksPeers = kind === "empty";
+  let asksPeers = !hasWal(config);
   if (asksPeers && config.discoveryEndpoints.length > 0)
     config = { ...config, initialCluster: await discover(config, log) };
-  if (
-    config.backupUrl !== "" &&
-    !walExists(new RealDisk(), dataDirectory(config.dataDir, config.walDir).wal)
-  ) {
+  if (asksPeers && config.backupUrl !== "") {
     const { prepareEmptyStart } = await import("../features/restore/empty-start-on-demand.ts");
     const outcome = await prepareEmptyStart({ ...context, config }).catch((error) =>
       failStart({ stage: "bootstrap", reason: errorMessage(error) }, log),

@@ -37,7 +37,7 @@ import { checkStart, LoggedStartError, reusePortReason } from "../config/start-c
 import { tracerOf } from "../features/feature.ts";
 import { loadFeatures } from "../features/features.ts";
 import { ClientHttp } from "../http/client-http.ts";
-import { failStart, prepareStart, withInitialCluster } from "./bootstrap.ts";
+import { failStart, hasWal, prepareStart, withInitialCluster } from "./bootstrap.ts";
 import { TurnClock } from "./clock.ts";
 import { connectionLimits, DESCRIPTORS_LEFT_BY_CLIENTS } from "./connection-limits.ts";
 import { withAdvice } from "./damage-advice.ts";
@@ -95,11 +95,11 @@ async function startServer(requested: Config, log: Logger, hooks: ServerHooks): 
   const { kind, peers, limits, sockets } = await openListeners(requested, log);
   const bound = { ...requested, ...sockets.urls, listenPeerUrls: peers.urls };
   const given = (await hooks.onBound?.(bound)) ?? bound;
-  const listed = kind === "empty" ? await withInitialCluster(given, log) : given;
+  const listed = hasWal(given) ? given : await withInitialCluster(given, log);
   const startLogger = new StartLogger(log, listed);
   startLogger.starting(kind);
   const budget = new ByteBudget(clientBytesOf(listed.clientMemoryMegabytes, memoryOfProcess()));
-  const { config, found } = await prepareStart({ config: listed, log, onFatal, onOperatorNeeded }, kind);
+  const { config, found } = await prepareStart({ config: listed, log, onFatal, onOperatorNeeded });
   const attachFeatures = await loadFeatures({ config, log, onFatal, onDirectoryLocked });
   const logins = loginsOf(config, log);
   const bcryptCost = bcryptCostOf(config, log);

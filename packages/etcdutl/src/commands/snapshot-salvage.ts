@@ -1,7 +1,7 @@
 /** `snapshot salvage FILE OUTPUT`: writes what is readable in a damaged database as a snapshot. */
 
 import { createHash } from "node:crypto";
-import { appendFileSync, createReadStream } from "node:fs";
+import { appendFileSync, createReadStream, mkdtempSync } from "node:fs";
 import { utf8Bytes, utf8String } from "@etcd-ts/base";
 import { command } from "@etcd-ts/command-line";
 import {
@@ -35,10 +35,8 @@ export const salvageCommand = command({
     const disk = new RealDisk();
     mustExist(disk, path);
     if (disk.exists(output)) throw new Error(`${output} already exists`);
-    const partial = `${output}.partial`;
-    disk.removeTree(partial);
-    disk.makeDirectory(partial);
     const file = disk.open(path, "read");
+    const partial = mkdtempSync(`${output}.partial-`);
     try {
       const salvage = new Salvage(file);
       const counts = copy(salvage, disk, `${partial}/db`);

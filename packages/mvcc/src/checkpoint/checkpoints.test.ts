@@ -160,6 +160,25 @@ test("a member may stop while the end of a checkpoint is being written, and begi
   assert.deepEqual(host.pass(5000), []);
 });
 
+test("a database without checksums gets no checkpoint", () => {
+  const first = new Host();
+  first.write(200);
+  first.commit();
+  const disk = first.world.disk.fork();
+  // Upstream writes zeros where a meta page has the root's checksum.
+  disk.writeFile(
+    DATABASE,
+    disk
+      .readFile(DATABASE)
+      .fill(0, 80, 88)
+      .fill(0, 4096 + 80, 4096 + 88),
+  );
+  const host = new Host(disk);
+  host.write(200);
+  assert.deepEqual([host.pass(200), host.checkpoints.atStop()], [[], undefined]);
+  assert.notDeepEqual(first.pass(200), []);
+});
+
 test("small stores write no checkpoint", () => {
   const host = new Host();
   host.write(5);

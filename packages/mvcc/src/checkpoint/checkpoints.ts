@@ -10,7 +10,7 @@
  */
 
 import { assert } from "@etcd-ts/base";
-import type { Backend, CommittedRoot, PinnedRoot } from "@etcd-ts/storage";
+import { type Backend, type CommittedRoot, hasChecksums, type PinnedRoot } from "@etcd-ts/storage";
 import type { KeyValueStore, QuiescentIndex } from "../state/store-types.ts";
 import { type Block, encodeHead } from "./checkpoint-format.ts";
 import { IndexImage } from "./index-image.ts";
@@ -197,9 +197,18 @@ export class Checkpoints {
 
   private isBehind({ index }: QuiescentIndex, keysMin: number, changes: number): boolean {
     if (index.slots.count < keysMin) return false;
-    return (
-      index.changes - this.lastChanges >= changes || this.context.store.compactRevision !== this.lastMark
-    );
+    const hasChanged =
+      index.changes - this.lastChanges >= changes || this.context.store.compactRevision !== this.lastMark;
+    return hasChanged && this.isDatabaseVerified();
+  }
+
+  /**
+   * Damage that nothing finds would reach the checkpoint, and outlive a replacement of the file.
+   */
+  private isDatabaseVerified(): boolean {
+    const root = this.context.backend.pinCommitted();
+    root.release();
+    return hasChecksums(root);
   }
 
   private begin(): void {

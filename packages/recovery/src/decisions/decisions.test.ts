@@ -176,7 +176,7 @@ test("a running cluster takes an empty member only if that has never run in it",
       isLearner: false,
       clientUrls: published.filter((name) => name === member.name),
     }));
-    return decideByPeers(MEMBER, [{ clusterId: clusterIdOf(token), members }])?.kind;
+    return decideByPeers(MEMBER, [{ url: "http://m2:2380", clusterId: clusterIdOf(token), members }])?.kind;
   }
   assert.deepEqual(
     [decide("token"), decide("token", "m2"), decide("restored", "m2"), decide("token", "m1", "m2")],
@@ -185,23 +185,28 @@ test("a running cluster takes an empty member only if that has never run in it",
 });
 
 test("a member joins a restored cluster only if each of its possible quorums has a witness", () => {
-  function decide(size: number, witnesses: number) {
+  function decide(size: number, witnesses: number, learner = 0) {
     const members = Array.from({ length: size }, (_, i) => ({
       id: BigInt(i),
       name: "",
       peerUrls: [`http://m${i + 1}:2380`],
       clientUrls: i === 0 ? [] : ["url"],
-      isLearner: false,
+      isLearner: i + 1 === learner,
     }));
-    return decideByPeers(MEMBER, Array(witnesses).fill({ clusterId: "restored", members }))?.kind;
+    const urls = members.slice(1, 1 + witnesses).flatMap(({ peerUrls }) => peerUrls);
+    return decideByPeers(
+      MEMBER,
+      urls.map((url) => ({ url, clusterId: "restored", members })),
+    )?.kind;
   }
+  assert.equal(decide(4, 2, 2), "wait");
   assert.deepEqual(
     [decide(3, 1), decide(3, 2), decide(5, 2), decide(5, 3)],
     ["wait", "join", "wait", "join"],
   );
 });
 
-test("a database is sound by checksums or by a peer's hash, unless more peers contradict it", () => {
+test("a database is sound by its checksums, unless the hashes of more peers contradict it", () => {
   const hash = { hash: 1, compactRevision: 5 };
   const [changed, incomparable] = [
     { ...hash, hash: 2 },
@@ -209,7 +214,8 @@ test("a database is sound by checksums or by a peer's hash, unless more peers co
   ];
   for (const [hasChecksums, otherHashes, expected] of [
     [true, [changed], "no"],
-    [false, [changed, hash], "yes"],
+    [true, [changed, hash], "yes"],
+    [false, [hash], "unknown"],
     [true, [incomparable], "yes"],
     [false, [incomparable], "unknown"],
   ] as const)

@@ -14,6 +14,8 @@ export const CONSENT_LIFETIME_MS = 3_600_000;
 
 /** A peer's response to `GET /members`. */
 export interface PeerReport {
+  /** The URL that was asked. */
+  readonly url: string;
   /** Hexadecimal. */
   readonly clusterId: string;
   readonly members: readonly MemberRecord[];
@@ -43,10 +45,7 @@ export type StartDecision =
   | { readonly kind: "wait"; readonly reason: string; readonly command?: "init" | "restore-cluster" }
   | { readonly kind: "refuse"; readonly reason: string };
 
-/**
- * A running cluster decides. `peers` has at most one report from each. Returns undefined if no peer
- * is known to be in one.
- */
+/** A running cluster decides. Returns undefined if no peer is known to be in one. */
 export function decideByPeers(member: EmptyMember, peers: readonly PeerReport[]): StartDecision | undefined {
   // Publishing takes a quorum, so a cluster without a published member has never served.
   const running = peers.filter(({ members }) => members.some(isPublished));
@@ -69,10 +68,12 @@ export function decideByPeers(member: EmptyMember, peers: readonly PeerReport[])
   if (clusterId === clusterIdOf(member, member.token)) return { kind: "bootstrap" };
   // Another ID is that of a cluster which was restored without this member, where upstream would
   // stay out. So every quorum that this member could have been in must have a witness.
-  const voters = members.filter(({ isLearner }) => !isLearner).length;
-  const witnesses = running.filter((peer) => peer.clusterId === clusterId).length;
-  if (witnesses > voters - quorumOf(voters)) return { kind: "join" };
-  const reason = `only ${witnesses} of the other members of cluster ${clusterId} respond, so this one may have run there, and lost its data`;
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const witnesses = voters.filter((voter) =>
+    running.some((peer) => peer.clusterId === clusterId && voter.peerUrls.includes(peer.url)),
+  ).length;
+  if (witnesses > voters.length - quorumOf(voters.length)) return { kind: "join" };
+  const reason = `only ${witnesses} of the other voters of cluster ${clusterId} respond, so this one may have run there, and lost its data`;
   return { kind: "wait", reason };
 }
 

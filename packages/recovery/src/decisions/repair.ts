@@ -269,20 +269,20 @@ function isSourceSound(member: MemberEvidence, source: SourceEvidence, from: Pro
   const otherVoters = source.members.filter(
     ({ id, isLearner }) => !isLearner && id !== member.id && id !== peer?.memberId,
   );
-  const verdict = isDataSound({
+  const evidence = {
     // Other sources do not tell which member they are from.
     hasCorruptAlarm: source.corruptMembers.some((id) => id === 0n || id === (peer?.memberId ?? id)),
-    // Checksums miss what was wrong before they were added, and a copy would give that a majority.
-    hasChecksums: source.hasChecksums && (peer === undefined || otherVoters.length === 0),
+    hasChecksums: source.hasChecksums,
     hash: peer?.hash,
     otherHashes: peer?.otherHashes ?? [],
-  });
+  };
+  // A copy would give a peer's wrong value the majority.
+  const verdict = isDataSound(evidence, peer !== undefined && otherVoters.length > 0);
   const corrupt = (reason: string) => `the source may be corrupt: ${reason}`;
   if (verdict.value === "no") return no(corrupt(verdict.reason));
   if (from.kind === "backup" && from.checkFailure !== undefined)
     return unknown(corrupt(`a check of the backup has failed: ${from.checkFailure}`));
-  if (verdict.value === "yes") return verdict;
-  return unknown(corrupt(source.hasChecksums ? "no other voter has confirmed its hash" : verdict.reason));
+  return verdict.value === "yes" ? verdict : unknown(corrupt(verdict.reason));
 }
 
 function agreesWithDatabase({ differingBucket }: SourceEvidence): Verdict {

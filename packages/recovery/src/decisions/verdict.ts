@@ -45,14 +45,19 @@ export interface DataEvidence {
   readonly otherHashes: readonly KeyValueHash[];
 }
 
-/** Whether a database may be copied to where it can outvote or replace other copies. */
-export function isDataSound({ hasCorruptAlarm, hasChecksums, hash, otherHashes }: DataEvidence): Verdict {
+/**
+ * Whether a database may be copied to where it can outvote or replace other copies. Checksums miss
+ * what was wrong before they were added, so a caller can also require another member's hash.
+ */
+export function isDataSound(evidence: DataEvidence, needsHash = false): Verdict {
+  const { hasCorruptAlarm, hasChecksums, hash, otherHashes } = evidence;
   if (hasCorruptAlarm) return no("a CORRUPT alarm is active");
   const comparable = otherHashes.filter((other) => other.compactRevision === hash?.compactRevision);
   const agreeing = comparable.filter((other) => other.hash === hash?.hash).length;
   const differing = comparable.length - agreeing;
   if (differing > agreeing) return no("its hash differs from that of its peers");
-  if (agreeing > 0) return yes("another member has the same hash");
-  if (hasChecksums) return yes("it has page checksums");
-  return unknown("it has no page checksums, and no peer has confirmed its hash");
+  // A hash covers neither leases nor users.
+  if (!hasChecksums) return unknown("it has no page checksums");
+  if (agreeing > 0) return yes("it has page checksums, and another member has the same hash");
+  return needsHash ? unknown("no other voter has confirmed its hash") : yes("it has page checksums");
 }

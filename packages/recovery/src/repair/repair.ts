@@ -172,11 +172,7 @@ export class Repair {
     const { disk, directory, sourcePath, log } = this;
     assert(parentOf(sourcePath) === directory.snap, "a dry run installs nothing");
     const isSnapshot = plan.step === "install-as-snapshot";
-    const source = this.withSource((committer) => {
-      // Checksums would make unverified data look verified.
-      if (plan.isSound.value === "yes") addChecksums(committer);
-      return committer.opened;
-    });
+    const source = this.withSource(({ opened }) => opened);
     // These are the checks of a start: versions, index and term, and that the member was not
     // removed.
     recoverDatabase(disk, directory, isSnapshot ? { ...log, snapshot: plan, entries: [] } : log, source);
@@ -428,13 +424,6 @@ export function planText(member: MemberEvidence, plan: RepairPlan): string[] {
       ? `Record the source as a snapshot in the WAL, which ends at index ${lastIndex}.`
       : `The member applies the rest of the WAL, up to index ${lastIndex}, when it starts.`,
   ];
-}
-
-/** If the disk has no space for the copy, the member runs without checksums, and reports that. */
-function addChecksums(committer: Committer): void {
-  if (hasChecksums(committer.database)) return;
-  committer.defragment();
-  while (committer.takeDefragmentationEnd() === undefined) committer.work();
 }
 
 function mustHaveMembers(replica: Replica, recorded: ConfState): void {

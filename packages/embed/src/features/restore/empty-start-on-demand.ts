@@ -22,7 +22,9 @@ const WARNING_INTERVAL_MS = 30_000;
 export async function prepareEmptyStart(context: LoadContext): Promise<"bootstrap" | "join" | "has-data"> {
   const { config, log } = context;
   const initialCluster = initialClusterOf(context);
-  const others = initialCluster.filter(({ name }) => name !== config.name);
+  const others = initialCluster
+    .filter(({ name }) => name !== config.name)
+    .flatMap(({ peerUrls }) => peerUrls);
   const client = new PeerClient(peerDialOptions(config, log));
   const start = new EmptyStart({
     disk: new RealDisk(),
@@ -39,7 +41,7 @@ export async function prepareEmptyStart(context: LoadContext): Promise<"bootstra
       await readKeys(config.backupSecretFile, config.backupIdentityFile),
     ),
     log,
-    askPeers: async () => (await Promise.all(others.map((peer) => askPeer(client, peer)))).flat(),
+    askPeers: async () => (await Promise.all(others.map((url) => ask(client, url)))).flat(),
     nowMs: Date.now,
   });
   const lacksKey = config.backupRecipients.length > 0 && config.backupIdentityFile === "";
@@ -83,15 +85,10 @@ function initialClusterOf({ config }: LoadContext): InitialMember[] {
   return [...cluster.value].map(([name, urls]) => ({ name, peerUrls: urls.map(({ text }) => text) }));
 }
 
-async function askPeer(client: PeerClient, { peerUrls }: InitialMember): Promise<PeerReport[]> {
-  const reports = await Promise.all(peerUrls.map((url) => ask(client, url)));
-  return reports.flat().slice(0, 1);
-}
-
 async function ask(client: PeerClient, url: string): Promise<PeerReport[]> {
   const response = await client.request(url, { path: "/members", timeoutMs: REQUEST_TIMEOUT_MS });
   if (!response.ok) return [];
   const clusterId = response.headers["x-etcd-cluster-id"];
   const members = decodeMemberList(response.body.toString());
-  return members !== undefined && typeof clusterId === "string" ? [{ clusterId, members }] : [];
+  return members !== undefined && typeof clusterId === "string" ? [{ url, clusterId, members }] : [];
 }
