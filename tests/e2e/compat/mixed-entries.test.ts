@@ -98,6 +98,13 @@ for (const minor of ["3.5", "3.6", "3.7"] as const) {
     const leased = concatBytes([message("leased"), varintField(3, 7)]);
     await call(peer, token, kv.txn, deepTxn(leased), /lease not found/);
 
+    const root = await logIn(peer, "root");
+    const replaceAll = concatBytes(
+      [bytesField(3, message("y", "\0")), bytesField(2, message("y"))].map((op) => bytesField(2, op)),
+    );
+    await call(member, root, kv.txn, replaceAll, /duplicate key/);
+    await call(peer, root, kv.txn, replaceAll);
+
     const unknownFields = ["7b".repeat(DEPTH) + "7c".repeat(DEPTH)];
     if (minor !== "3.7") unknownFields.push("7b000074", "78ffffffffffffffffff7f", "888080801000");
     for (const hex of unknownFields)
@@ -109,7 +116,7 @@ for (const minor of ["3.5", "3.6", "3.7"] as const) {
       assert.deepEqual(state, await stateOf(peer));
       assert.deepEqual(
         state.kvs.map(({ key }) => keyString(key)),
-        ["deep", "ours", "unknown"],
+        ["deep", "ours", "unknown", "y"],
       );
     };
     await verify();

@@ -34,7 +34,9 @@ function written(ops: readonly RequestOp[], before: readonly string[]): string[]
   for (const { case: kind, value } of ops) {
     if (kind !== "requestDeleteRange") continue;
     const [low, high] = [utf8String(value.key), utf8String(value.rangeEnd)];
-    found.push(...KEYS.filter((key) => (key === low ? high === "" || low < high : low < key && key < high)));
+    found.push(
+      ...KEYS.filter((key) => (high === "" ? key === low : low <= key && (high === "\0" || key < high))),
+    );
   }
   for (const op of ops) {
     if (op.case !== "requestTxn") continue;

@@ -106,14 +106,12 @@ class Coverage {
     }
   }
 
-  /**
-   * An open end (one zero byte) is taken literally: it is below every key, so such a delete covers
-   * nothing.
-   */
+  /** An end of one zero byte is open, and covers all later keys, unlike in upstream's check. */
   private changeDelete({ key, rangeEnd }: DeleteRangeRequest, by: 1 | -1): void {
     const low = keyString(key);
     if (rangeEnd.length > 0) {
-      this.changeRange(this.firstFrom(low), this.firstFrom(keyString(rangeEnd)), by);
+      const high = keyString(rangeEnd);
+      this.changeRange(this.firstFrom(low), high === "\0" ? this.keys.length : this.firstFrom(high), by);
       return;
     }
     const place = this.places.get(low);

@@ -9,6 +9,8 @@ const get = (key: string, rest = {}) => ({ request_range: { key, ...rest } });
 const del = (key: string, rest = {}) => ({ request_delete_range: { key, ...rest } });
 const nested = (txn: object) => ({ request_txn: txn });
 
+const OPEN_END = Buffer.from([0]);
+
 export default async function run(t: CaseRun) {
   const member = await (await t.sandbox.member()).start();
   const grpc = new Grpc(t, member);
@@ -194,9 +196,7 @@ export default async function run(t: CaseRun) {
   await txn("a put inside a deleted range", { success: [del("v", { range_end: "w" }), put("v1")] });
   await txn("a put before the delete of it", { success: [put("v1"), del("v", { range_end: "w" })] });
   await txn("a put and a delete of the same key", { success: [put("v"), del("v")] });
-  await txn("a put and an open-ended delete", {
-    success: [del("v", { range_end: Buffer.from([0]) }), put("w")],
-  });
+  await txn("a put below an open-ended delete", { success: [del("v", { range_end: OPEN_END }), put("u")] });
   await txn("a put next to a deleted range", { success: [del("v", { range_end: "w" }), put("w", "1")] });
   await txn("the same delete twice", { success: [del("v"), del("v")] });
   await txn("a put above and inside a nested txn", { success: [put("v"), nested({ success: [put("v")] })] });
@@ -255,5 +255,6 @@ export default async function run(t: CaseRun) {
   await txn("after a compaction, a put and a read at 5", {
     success: [put("c", "x"), get("c", { revision: 5 })],
   });
+  await txn("a put and an open-ended delete", { success: [del("v", { range_end: OPEN_END }), put("w")] });
   grpc.close();
 }
