@@ -53,6 +53,7 @@ const BY_NAME: Record<keyof typeof ERRORS, string> = {
   permissionDenied: "没有执行此操作的权限。",
   roleNotGranted: "该用户没有这个角色。",
   permissionNotGranted: "该角色没有这项权限。",
+  permissionNotReplaced: "无法替换该角色在此范围上的权限，请先撤销它。",
   authNotEnabled: "认证未启用。",
   invalidAuthToken: "登录已失效，请重新登录。",
   invalidAuthMgmt: "不允许这项修改：权限的范围无效，或者它会在认证启用期间移除 root。",

@@ -308,6 +308,12 @@ export const ERRORS = {
     code: Code.FailedPrecondition,
     message: "etcdserver: permission is not granted to the role",
   }),
+  /** RoleGrantPermission that would not lower a permission (only etcd-ts) */
+  permissionNotReplaced: row({
+    code: Code.FailedPrecondition,
+    message: "etcdserver: the role's permission for this range cannot be replaced; revoke it first",
+    typed: false,
+  }),
   /** Authenticate while off */
   authNotEnabled: row({
     // ErrGRPCAuthNotEnabled

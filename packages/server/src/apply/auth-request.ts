@@ -56,10 +56,16 @@ export function applyAuthRequest(
   const user = changedUser(command);
   const roles = () => (user === undefined ? [] : (auth.user(user)?.roles ?? []));
   const [before, wasEnabled] = [roles(), auth.enabled];
+  // The proposer has checked this, but may have lagged. The entry must take effect as in upstream,
+  // so only the response differs.
+  const ineffective =
+    command.field === RaftRequestField.authRoleGrantPermission
+      ? auth.loweringError(command.request.name, command.request.perm)
+      : undefined;
   const rejection = change(auth, command);
   if (rejection === undefined)
     logAuthChange(memberLogger.logger, command, { before, after: roles() }, wasEnabled);
-  return rejection;
+  return rejection ?? ineffective;
 }
 
 type AuthChange = Exclude<

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { EMPTY_BYTES, keyBytes, utf8Bytes, utf8String } from "@etcd-ts/base";
+import { EMPTY_BYTES, equalBytes, keyBytes, SeededRandom, utf8Bytes, utf8String } from "@etcd-ts/base";
 import { FakeBackend } from "@etcd-ts/mvcc/testing";
 import { ERRORS, encodeAuthUser, PermissionType } from "@etcd-ts/proto";
 import type { BucketName } from "@etcd-ts/storage";
@@ -196,6 +196,43 @@ test("only a role's first permission at a key is replaced, as in 3.7.1", () => {
   ]);
   store.revokePermission("a", utf8Bytes("k"), utf8Bytes("z"));
   assert.deepEqual(held(), [[READ, "m"]]);
+});
+
+test("a grant has an error exactly if it would leave other access to its range", () => {
+  const { store } = newStore();
+  const random = new SeededRandom(1);
+  let errors = 0;
+  for (let i = 0; i < 3000; i++) {
+    const role = `role ${Math.floor(i / 30)}`;
+    store.addRole(role);
+    const granted = permission(random.below(3), "abcd"[random.below(4)]!, ["", "y", "z"][random.below(3)]!);
+    const error = store.loweringError(role, granted);
+    store.grantPermission(role, granted);
+    const isWider = store
+      .permissionsOf(role)!
+      .some(
+        ({ key, rangeEnd, permType }) =>
+          equalBytes(key, granted.key) &&
+          equalBytes(rangeEnd, granted.rangeEnd) &&
+          permType !== granted.permType,
+      );
+    assert.equal(error !== undefined, isWider && granted.permType !== PermissionType.READWRITE);
+    if (error !== undefined) errors++;
+  }
+  assert.ok(errors > 100);
+});
+
+test("a role of some hundred permissions is merged in slices, since thousands of users may need that at once", () => {
+  const { store } = newStore();
+  for (const name of ["root", "ann"]) {
+    store.addUser(name, new Uint8Array(0), true);
+    store.addRole(name);
+    store.grantRole(name, name);
+  }
+  store.enable();
+  assert.equal(store.preparationFor("ann"), undefined);
+  for (let i = 0; i < 200; i++) store.grantPermission("ann", permission(PermissionType.READ, `k${i}`, ""));
+  assert.notEqual(store.preparationFor("ann"), undefined);
 });
 
 test("an auth store restores what another one has persisted", () => {

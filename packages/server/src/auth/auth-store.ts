@@ -30,7 +30,7 @@ import {
   type Status,
 } from "@etcd-ts/proto";
 import { type Backend, type BucketName, KEY_BYTES_MAX } from "@etcd-ts/storage";
-import { type KeyRange, KeyRangeSet, keyRange, SLICE_RANGES, type TieOrder } from "./key-range-set.ts";
+import { type KeyRange, KeyRangeSet, keyRange, type TieOrder } from "./key-range-set.ts";
 import { insertByKey } from "./permission-order.ts";
 import { insertionIndex, SortedNames } from "./sorted-names.ts";
 
@@ -49,6 +49,8 @@ const OFF = Uint8Array.of(0);
 const FIRST_REVISION = 1;
 /** How many users the deletion of a role visits at a time. That takes a few milliseconds. */
 const SLICE_USERS = 500;
+/** These take microseconds. After a change of a shared role, thousands of users need a merge. */
+const RANGES_MERGED_AT_ONCE = 64;
 /** The permission that is shown for the role root, whatever is stored for it. */
 const ALL_KEYS: Permission = {
   permType: PermissionType.READWRITE,
@@ -83,7 +85,7 @@ interface RangePermissions {
   /** Each is made when it is first needed. */
   read?: KeyRangeSet;
   write?: KeyRangeSet;
-  /** The remaining slices of making them. Undefined if they are made, or need only one turn. */
+  /** The remaining slices of making them. Undefined if they are made, or are small. */
   preparation?: Generator<void> | undefined;
 }
 
@@ -216,8 +218,8 @@ export class AuthStore {
   }
 
   /**
-   * If the next check of the user's permissions would take too long for one turn, returns that work
-   * in slices. All callers share it, and no result depends on it.
+   * If the next check of the user's permissions would take long, returns that work in slices.
+   * All callers share it, and no result depends on it.
    */
   preparationFor(name: string): Generator<void> | undefined {
     const user = this.isOn ? this.users.get(name) : undefined;
@@ -250,7 +252,7 @@ export class AuthStore {
     if (known?.roles.every((role, i) => role === roles[i])) return known;
     const made: RangePermissions = { roles };
     const count = roles.reduce((sum, role) => sum + (role?.keyPermission.length ?? 0), 0);
-    if (count > 2 * SLICE_RANGES) made.preparation = this.prepare(made);
+    if (count > RANGES_MERGED_AT_ONCE) made.preparation = this.prepare(made);
     // At least half of the lists then belong to no user.
     if (this.merged.size >= 2 * this.users.size) this.merged.clear();
     this.merged.set(id, made);
@@ -405,12 +407,27 @@ export class AuthStore {
     const role = this.roles.get(name);
     if (role === undefined) return ERRORS.roleNotFound;
     const held = role.keyPermission;
-    const order = (at: number) => compareBytes(held[at]!.key, permission.key);
-    const at = firstIndex(held.length, (at) => order(at) >= 0);
+    const at = firstWithKey(held, permission.key);
     const isSame = at < held.length && isSameRange(held[at]!, permission);
     const grant = grantOf(copyOf(permission));
     const keyPermission = isSame ? held.with(at, grant) : insertByKey(held, grant);
     this.putRole(name, { ...role, keyPermission });
+    return undefined;
+  }
+
+  /**
+   * The error if {@link grantPermission} would leave access to the same range that `permission`
+   * does not include, because it does not replace the permission that gives it.
+   */
+  loweringError(name: string, permission: Permission | undefined): Status | undefined {
+    if (permission === undefined || permission.permType === PermissionType.READWRITE) return undefined;
+    const held = this.roles.get(name)?.keyPermission ?? [];
+    for (let at = firstWithKey(held, permission.key) + 1; at < held.length; at++) {
+      const kept = held[at]!;
+      if (!equalBytes(kept.key, permission.key)) break;
+      if (isSameRange(kept, permission) && kept.permType !== permission.permType)
+        return ERRORS.permissionNotReplaced;
+    }
     return undefined;
   }
 
@@ -505,6 +522,11 @@ function isGrantable({ key, rangeEnd }: Permission): boolean {
   if (key.length === 0) return false;
   const isOpen = rangeEnd.length === 0 || (rangeEnd.length === 1 && rangeEnd[0] === 0);
   return isOpen || compareBytes(key, rangeEnd) < 0;
+}
+
+/** The position of the first permission with this key, or where it would be. */
+function firstWithKey(sorted: readonly Permission[], key: Uint8Array): number {
+  return firstIndex(sorted.length, (at) => compareBytes(sorted[at]!.key, key) >= 0);
 }
 
 function isSameRange(a: Pick<Permission, "key" | "rangeEnd">, b: Pick<Permission, "key" | "rangeEnd">) {

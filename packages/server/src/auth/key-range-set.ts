@@ -57,7 +57,8 @@ export class KeyRangeSet {
   /** Does in slices what the first checks would do at once. No result depends on it. */
   *prepare(): Generator<void> {
     while (this.merging?.next().done === false) yield;
-    yield* this.buildTree(this.tieOrder());
+    // The tree takes far longer than the merge, and is rarely needed.
+    if (this.granted.length > 2 * SLICE_RANGES) yield* this.buildTree(this.tieOrder());
   }
 
   private get ranges(): readonly KeyRange[] {

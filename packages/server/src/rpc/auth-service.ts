@@ -6,6 +6,7 @@
 
 import type { UnaryCall } from "@etcd-ts/grpc";
 import {
+  type AuthRoleGrantPermissionRequest,
   AuthService,
   type AuthUserAddRequest,
   type AuthUserChangePasswordRequest,
@@ -25,7 +26,7 @@ import { rejectionOf } from "../auth/permission-check.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import { BarrierRead } from "../read/read.ts";
 import { type MethodRow, replicated, unary } from "./admission.ts";
-import { proposeFor, readFor } from "./authorization.ts";
+import { afterReadBarrier, authorize, proposeFor, readFor } from "./authorization.ts";
 import { ChunkedRead, type ChunkedResponse, lengthOf, listResponse } from "./chunked-read.ts";
 import { Login } from "./login-call.ts";
 import { reject } from "./unary.ts";
@@ -48,11 +49,31 @@ export function authMethods(passwords: Passwords): MethodRow[] {
     replicated(methods.userRevokeRole, RaftRequestField.authUserRevokeRole),
     replicated(methods.roleAdd, RaftRequestField.authRoleAdd),
     replicated(methods.roleDelete, RaftRequestField.authRoleDelete),
-    replicated(methods.roleGrantPermission, RaftRequestField.authRoleGrantPermission),
+    unary(methods.roleGrantPermission, { access: "per-request", handle: onGrantPermission }),
     replicated(methods.roleRevokePermission, RaftRequestField.authRoleRevokePermission),
     ...passwordChanges(passwords),
     ...QUERIES,
   ];
+}
+
+/** A grant that would report success without lowering the permission is not proposed. */
+function onGrantPermission(
+  member: ServedMember,
+  call: UnaryCall,
+  request: AuthRoleGrantPermissionRequest,
+): void {
+  const propose = () =>
+    proposeFor(member, call, { field: RaftRequestField.authRoleGrantPermission, request });
+  const check = () => member.auth.loweringError(request.name, request.perm);
+  if (check() === undefined) return propose();
+  // This member may lag behind the revocation that the error asks for.
+  afterReadBarrier(member, call, () =>
+    authorize(member, call, "admin", () => {
+      const error = check();
+      if (error === undefined) propose();
+      else reject(call, error);
+    }),
+  );
 }
 
 /** The log gets only the hash, not the password. */
