@@ -131,6 +131,21 @@ describe("large reads", () => {
     assert.equal(clients.flatMap(({ outcomes }) => outcomes).length, 2);
   });
 
+  it("an anonymous read that has waited is denied if auth was enabled meanwhile", () => {
+    const { lone, clients } = filled(2);
+    for (const client of clients) {
+      client.call(range, ALL);
+      lone.settle();
+    }
+    const { auth } = lone.member;
+    auth.addUser("root", new Uint8Array(0), true);
+    auth.grantRole("root", "root");
+    auth.enable();
+    clients[0]!.read();
+    lone.settle();
+    assert.deepEqual(clients[1]!.outcomes, [ERRORS.userEmpty.message]);
+  });
+
   it("clients that never read delay a read by one pause each", () => {
     const { lone, clients } = filled(3);
     for (const client of clients) {

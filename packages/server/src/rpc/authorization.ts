@@ -229,10 +229,11 @@ function isOpenToAll({ auth, membership }: AuthMember): boolean {
 export type PermissionRule = (permissions: PermissionCheck, identity: Identity) => Status | undefined;
 
 /**
- * Returns the read that the member runs: `read`, or one that checks the caller's permissions first.
+ * Returns the read that the member runs, which checks the caller's permissions first. It does so
+ * even if auth is off now: `read` may wait, and start again after auth was enabled.
  */
 export function readFor(member: AuthMember, call: CalledBy, read: Read, needed: PermissionRule): Read {
-  const checked = isOpenToAll(member) ? read : new CheckedRead(member, call, read, needed);
+  const checked = new CheckedRead(member, call, read, needed);
   member.read(checked);
   return checked;
 }

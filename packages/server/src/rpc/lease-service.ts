@@ -53,11 +53,9 @@ function onGrant(member: ServedMember, call: UnaryCall, request: LeaseGrantReque
 function onTimeToLive(member: ServedMember, call: UnaryCall, request: LeaseTimeToLiveRequest): void {
   // At the end of the turn the time is exact.
   member.atTurnEnd(() => {
-    const read = new TimeToLiveRead(member, call, request);
-    readFor(member, call, read, (permissions) => {
-      read.permissions = permissions;
-      return permissions.timeToLive(request);
-    });
+    readFor(member, call, new TimeToLiveRead(member, call, request), (checked) =>
+      checked.timeToLive(request),
+    );
   });
 }
 
@@ -68,8 +66,6 @@ class TimeToLiveRead implements Read, LeaderTask {
    * know who may see the keys.
    */
   readonly linearizable: boolean;
-  /** Undefined while auth is off. */
-  permissions: PermissionCheck | undefined;
   arrivedAtMs = 0;
   readonly request: PeerRequest;
   private readonly member: ServedMember;
@@ -112,9 +108,15 @@ class TimeToLiveRead implements Read, LeaderTask {
   /** `status` is undefined if the lease does not exist. */
   private respond(status: LeaseTimes | undefined, keys: readonly (string | Uint8Array)[]): void {
     const { ttlSeconds: grantedTtl, remainingSeconds: ttl } = status ?? NO_LEASE;
-    const header = this.member.headers.current();
-    const times = { header, id: this.lease, ttl, grantedTtl };
-    this.member.read(new ChunkedRead(this.call, false, () => keysResponse(times, keys, this.permissions)));
+    const { member, call, lease: id } = this;
+    const times = { header: member.headers.current(), id, ttl, grantedTtl };
+    let permissions: PermissionCheck | undefined; // while auth is off
+    const read = new ChunkedRead(call, false, () => keysResponse(times, keys, permissions));
+    // Auth may have been enabled while the leader was asked.
+    readFor(member, call, read, (checked) => {
+      permissions = checked;
+      return checked.timeToLive({ id, keys: false });
+    });
   }
 
   fail(error: Status): void {

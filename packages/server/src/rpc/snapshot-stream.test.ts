@@ -2,10 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SILENT_LOGGER } from "@etcd-ts/base";
 import type { StreamCall } from "@etcd-ts/grpc";
-import { decodeSnapshotResponse, type SnapshotResponse } from "@etcd-ts/proto";
+import { decodeSnapshotResponse, ERRORS, type SnapshotResponse } from "@etcd-ts/proto";
 import type { SnapshotConsumer, SnapshotJob, StorageJobs } from "../disk/storage-jobs.ts";
 import { MemberLogger } from "../log/member-logger.ts";
 import { ServerMetrics } from "../metrics/server-metrics.ts";
+import { callerWith } from "../testing/caller.ts";
 import { type SnapshotMember, SnapshotStream } from "./snapshot-stream.ts";
 
 const BLOB_BYTES = 32 * 1024;
@@ -19,6 +20,7 @@ class Fixture {
   consumer!: SnapshotConsumer;
   requested = 0;
   jobEnded = false;
+  readonly auth = { enabled: false, preparationFor() {}, adminError: () => ERRORS.userEmpty };
   readonly job: SnapshotJob = {
     next: () => {
       this.requested++;
@@ -31,8 +33,8 @@ class Fixture {
 
   constructor(budgetBytes = Number.POSITIVE_INFINITY) {
     const call = {
+      ...callerWith(),
       highWaterBytes: 0,
-      finished: false,
       hold(bytes: number) {
         this.finished = bytes > budgetBytes;
       },
@@ -53,14 +55,16 @@ class Fixture {
         return this.job;
       },
     };
-    const member: SnapshotMember = {
+    const member = {
+      auth: this.auth,
+      logins: {},
       jobs: jobs as unknown as StorageJobs,
       status: { storageVersion: "3.7.0" },
       memberLogger: new MemberLogger(SILENT_LOGGER, 1n, 1n),
       metrics: new ServerMetrics(),
       nowMs: 0,
     };
-    this.stream = new SnapshotStream(call as unknown as StreamCall, member);
+    this.stream = new SnapshotStream(call as unknown as StreamCall, member as unknown as SnapshotMember);
   }
 }
 
@@ -112,4 +116,14 @@ test("a disconnect ends the snapshot job, and a client over its memory budget st
   left.stream.onCancel();
   assert.ok(left.jobEnded);
   assert.equal(new Fixture(BLOB_BYTES).consumer, undefined);
+});
+
+test("a snapshot is not sent if its caller has lost the permission while it waited for a commit", () => {
+  const fixture = new Fixture();
+  fixture.auth.enabled = true;
+  fixture.consumer.onOpen(fixture.job, BLOB_BYTES);
+  assert.deepEqual(
+    [fixture.ended, fixture.requested, fixture.jobEnded],
+    [{ code: ERRORS.userEmpty.code }, 0, true],
+  );
 });

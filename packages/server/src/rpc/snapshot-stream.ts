@@ -4,23 +4,30 @@
  */
 
 import type { ServerStreamListener, StreamCall } from "@etcd-ts/grpc";
-import { type SnapshotResponse, sizeOfSnapshotResponse, writeSnapshotResponse } from "@etcd-ts/proto";
+import {
+  type SnapshotResponse,
+  type Status,
+  sizeOfSnapshotResponse,
+  writeSnapshotResponse,
+} from "@etcd-ts/proto";
 import type { SnapshotChunk } from "@etcd-ts/storage";
+import { rejectionOf } from "../auth/permission-check.ts";
 import type { SnapshotConsumer, SnapshotJob, StorageJobs } from "../disk/storage-jobs.ts";
 import type { MemberLogger } from "../log/member-logger.ts";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
+import type { AuthMember } from "../node/served-member.ts";
+import { identify } from "./authorization.ts";
 
 /** Permanent: clients of upstream see this size. */
 const BLOB_BYTES = 32 * 1024;
 /** How much is read from the disk at a time. */
 const CHUNK_BYTES = 8 * BLOB_BYTES;
 
-export interface SnapshotMember {
+export interface SnapshotMember extends AuthMember {
   readonly jobs: StorageJobs;
   readonly metrics: ServerMetrics;
-  readonly status: { readonly storageVersion: string };
+  readonly status: AuthMember["status"] & { readonly storageVersion: string };
   readonly memberLogger: MemberLogger;
-  readonly nowMs: number;
 }
 
 export class SnapshotStream implements SnapshotConsumer, ServerStreamListener {
@@ -43,8 +50,19 @@ export class SnapshotStream implements SnapshotConsumer, ServerStreamListener {
     if (!call.finished) this.job = member.jobs.openSnapshot(this);
   }
 
+  /** The snapshot has waited for a commit, and can contain what was written after a revocation. */
   onOpen(job: SnapshotJob, bytes: number): void {
+    const { member, call } = this;
     this.job = job;
+    const onChecked = (error: Status | undefined) => {
+      if (error === undefined) return this.begin(bytes);
+      job.end();
+      call.end(error.code, error.message);
+    };
+    identify(member, call, (identity) => onChecked(rejectionOf(member.auth, identity, "admin")), onChecked);
+  }
+
+  private begin(bytes: number): void {
     this.remainingBytes = bytes;
     this.totalBytes = bytes;
     this.version = this.member.status.storageVersion;

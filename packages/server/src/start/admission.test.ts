@@ -23,6 +23,7 @@ import {
   LockService,
   type Method,
   PermissionType,
+  RaftRequestField,
   type Service,
   services,
   type WatchCreateRequest,
@@ -148,6 +149,46 @@ test("a user's denied writes stay out of the log", () => {
   ])
     assert.equal(error, ERRORS.permissionDenied.message);
   assert.equal(lone.member.status.committedIndex, committedIndex);
+});
+
+test("a grant that would not lower a permission fails, and succeeds after a revocation", () => {
+  const [root, rangeEnd] = [logIn("root"), utf8Bytes("l")];
+  const readOnly = { name: "r", perm: { permType: PermissionType.READ, key, rangeEnd } };
+  call(auth.roleAdd, { name: "r" }, root);
+  for (const perm of [{ rangeEnd: new Uint8Array(0) }, { permType: PermissionType.READWRITE }])
+    assert.equal(
+      call(auth.roleGrantPermission, { name: "r", perm: { ...readOnly.perm, ...perm } }, root).error,
+      "",
+    );
+  const ann = logIn("ann");
+  const { committedIndex } = lone.member.status;
+  assert.equal(call(auth.roleGrantPermission, readOnly, root).error, ERRORS.permissionNotReplaced.message);
+  assert.equal(call(auth.roleGrantPermission, readOnly, ann).error, ERRORS.permissionDenied.message);
+  assert.equal(lone.member.status.committedIndex, committedIndex);
+
+  // An entry that was proposed nevertheless has upstream's effect, but does not report success.
+  call(auth.authDisable, {}, root);
+  const proposed = lone.propose(RaftRequestField.authRoleGrantPermission, readOnly);
+  lone.settle();
+  assert.equal(proposed.error, ERRORS.permissionNotReplaced);
+  assert.equal(lone.member.auth.permissionsOf("r")!.length, 3);
+
+  call(auth.roleRevokePermission, { role: "r", key, rangeEnd });
+  assert.equal(call(auth.roleGrantPermission, readOnly).error, "");
+});
+
+test("the keys of a lease are not shown if auth was enabled while the leader was asked", (t) => {
+  call(auth.authDisable, {}, logIn("root"));
+  lone.grant(7n, 100);
+  const { forwarder } = lone.member;
+  const send = t.mock.method(forwarder, "send", () => {});
+  const query = call(LeaseService.methods.leaseTimeToLive, { id: 7n, keys: true });
+  send.mock.restore();
+  call(auth.authEnable, {});
+  call(kv.put, { key, lease: 7n }, logIn("root"));
+  forwarder.send(send.mock.calls[0]!.arguments[0]!);
+  lone.settle();
+  assert.equal(query.error, ERRORS.userEmpty.message);
 });
 
 test("a queued compaction is denied if the revocation of its caller's role has overtaken it", () => {
