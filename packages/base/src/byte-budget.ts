@@ -8,12 +8,34 @@
  * its age. So a client that retains memory loses its own calls, and one that gets a large response
  * and takes it is served, even beside many that each hold a little forever.
  *
+ * Precedence comes before the score. Anonymous connections are closed first, and other members
+ * lose theirs last. Neither holds without bounds: a client that fills the budget must not keep new
+ * connections out, and a stalled member must not evict all clients.
+ *
  * There is no clock: the age of memory is the number of bytes that all accounts have taken since.
  *
- * Invariant: `heldBytes` and `unreadBytes` are the sums over all open accounts.
+ * Invariant: `heldBytes` and `unreadBytes` are the sums over all open accounts. `anonymousBytes`
+ * and `excessBytes` are the sums over `anonymous`.
  */
 
 import { assert } from "./assert.ts";
+import type { Limit } from "./limit.ts";
+
+/** Who is at the other end of a connection. `anonymous`: it has not authenticated yet. */
+export type Precedence = "anonymous" | "client" | "peer";
+
+export const ANONYMOUS_MEMORY: Limit = {
+  name: "memory of anonymous connections beyond 64 KiB each",
+  value: 8 * 1024 * 1024,
+  unit: "bytes",
+  reason: "A handshake or a login needs little, and anybody can leave requests incomplete.",
+  whenFull: "connections of the address with the largest and oldest backlog are closed",
+};
+const ANONYMOUS_ALLOWANCE_BYTES = 65_536;
+/** Up to this share of the budget, anonymous connections are evicted only by their score. */
+const ANONYMOUS_SHARE = 1 / 16;
+/** Up to this share of the budget, other members are never evicted. */
+const PEER_SHARE = 1 / 2;
 
 /**
  * Fails calls of a connection, the heaviest first, and releases about `bytes` from its account.
@@ -35,6 +57,11 @@ export class ByteBudget {
   takenBytes = 0;
   /** Number of calls that were failed and of accounts that were cut off; for metrics. */
   cutOffs = 0;
+  /** In the order of their arrival. */
+  readonly anonymous = new Set<ByteOwner>();
+  anonymousBytes = 0;
+  /** The part of `anonymousBytes` that counts toward {@link ANONYMOUS_MEMORY}. */
+  excessBytes = 0;
   private readonly accounts = new Set<ByteAccount>();
 
   constructor(bytesMax: number) {
@@ -43,19 +70,87 @@ export class ByteBudget {
 
   /**
    * `onCutOff` must end the connection before it returns. Without `shed`, the connection has one
-   * call at a time.
+   * call at a time. Without `owner`, it has the precedence of a client.
    */
-  open(onCutOff: () => void, shed?: ShedCalls): ByteAccount {
-    const account = new ByteAccount(this, onCutOff, shed);
+  open(onCutOff: () => void, shed?: ShedCalls, owner?: ByteOwner): ByteAccount {
+    const account = new ByteAccount(this, onCutOff, shed, owner);
     this.accounts.add(account);
+    owner?.accounts.add(account);
+    if (owner?.closed) account.close();
     return account;
   }
 
-  /** Called by accounts when the budget is full. */
+  /** Registers a connection that was just accepted from `host`. `onEvict` must close it. */
+  openAnonymous(host: string, onEvict: () => void): ByteOwner {
+    const owner = new ByteOwner(this, host, onEvict);
+    this.anonymous.add(owner);
+    return owner;
+  }
+
+  /** What clients can take before one of them loses a call. */
+  get availableBytes(): number {
+    return this.bytesMax - this.heldBytes + this.evictableBytes;
+  }
+
+  private get evictableBytes(): number {
+    return Math.max(0, this.anonymousBytes - ANONYMOUS_SHARE * this.bytesMax);
+  }
+
+  /** Called by accounts that have taken memory. */
   relieve(): void {
-    const chosen = this.highestScoring(() => true);
-    if (chosen === undefined) return;
-    const bytes = this.heldBytes - this.bytesMax + SHED_SHARE * this.bytesMax;
+    if (this.excessBytes > ANONYMOUS_MEMORY.value)
+      this.evictAnonymous(
+        (owner) => (owner.excessBytes > 0 ? 1 + owner.score : 0),
+        () => this.excessBytes <= (1 - 8 * SHED_SHARE) * ANONYMOUS_MEMORY.value,
+      );
+    while (this.heldBytes > this.bytesMax) {
+      const targetBytes = (1 - SHED_SHARE) * this.bytesMax;
+      if (this.evictableBytes === 0) this.shed(this.heldBytes - targetBytes);
+      else
+        this.evictAnonymous(
+          (owner) => 1 + owner.score,
+          () => this.heldBytes <= targetBytes || this.evictableBytes === 0,
+        );
+    }
+  }
+
+  /** Makes room for new connections: closes the oldest of the addresses that have the most. */
+  evictSomeAnonymous(): void {
+    const targetCount = (1 - SHED_SHARE) * this.anonymous.size;
+    this.evictAnonymous(
+      () => 1,
+      () => this.anonymous.size <= targetCount,
+    );
+  }
+
+  /**
+   * Always closes the heaviest connection of the address with the highest total weight, and among
+   * equals the oldest. Those without weight are spared.
+   */
+  private evictAnonymous(weightOf: (owner: ByteOwner) => number, isEnough: () => boolean): void {
+    const lighterFirst = (a: { weight: number }, b: { weight: number }) => a.weight - b.weight;
+    const candidates = Array.from(this.anonymous, (owner) => ({ owner, weight: weightOf(owner) }))
+      .filter(({ weight }) => weight > 0)
+      .reverse()
+      .sort(lighterFirst);
+    // Each weight becomes the total that its address has left when the connection is next.
+    const totals = new Map<string, number>();
+    for (const candidate of candidates) {
+      candidate.weight += totals.get(candidate.owner.host) ?? 0;
+      totals.set(candidate.owner.host, candidate.weight);
+    }
+    for (const { owner } of candidates.sort(lighterFirst).reverse()) {
+      if (isEnough()) return;
+      this.cutOffs++;
+      owner.evict();
+    }
+  }
+
+  private shed(bytes: number): void {
+    let peerBytes = 0;
+    for (const account of this.accounts) if (account.isPeer) peerBytes += account.heldBytes;
+    const sparesPeers = peerBytes <= PEER_SHARE * this.bytesMax;
+    const chosen = this.highestScoring((it) => !(sparesPeers && it.isPeer))!;
     const failed = chosen.shed?.(bytes, "any") ?? 0;
     this.cutOffs += Math.max(failed, 1);
     if (failed === 0) chosen.cutOff();
@@ -96,6 +191,77 @@ export class ByteBudget {
   }
 }
 
+/** An accepted connection, with the accounts of its layers and exchanges. */
+export class ByteOwner {
+  precedence: Precedence = "anonymous";
+  closed = false;
+  /** The remote address without its port. */
+  readonly host: string;
+  readonly accounts = new Set<ByteAccount>();
+  /** The sum over `accounts`, while the owner is anonymous. */
+  private heldBytes = 0;
+  private readonly budget: ByteBudget;
+  private readonly onEvict: () => void;
+  private readonly reserved: ByteAccount;
+
+  constructor(budget: ByteBudget, host: string, onEvict: () => void) {
+    this.budget = budget;
+    this.host = host;
+    this.onEvict = onEvict;
+    this.reserved = budget.open(onEvict, undefined, this);
+  }
+
+  get excessBytes(): number {
+    return Math.max(0, this.heldBytes - ANONYMOUS_ALLOWANCE_BYTES);
+  }
+
+  get score(): number {
+    let score = 0;
+    for (const account of this.accounts) score += account.score;
+    return score;
+  }
+
+  /** Sets the memory that the connection itself takes while it is anonymous. This can close it. */
+  reserve(bytes: number): void {
+    const more = bytes - this.reserved.heldBytes;
+    if (more > 0) this.reserved.hold(more);
+    else this.reserved.release(-more);
+  }
+
+  promote(precedence: Precedence): void {
+    this.leave();
+    this.precedence = precedence;
+  }
+
+  /** Called when the connection has closed. Its layers close their own accounts. */
+  close(): void {
+    this.leave();
+    this.closed = true;
+  }
+
+  /** Called by the budget. */
+  evict(): void {
+    this.close();
+    this.onEvict();
+    for (const account of this.accounts) account.cutOff();
+  }
+
+  /** Called by accounts. A negative number is a release. */
+  count(bytes: number): void {
+    if (this.precedence !== "anonymous" || this.closed) return;
+    const { budget, excessBytes } = this;
+    this.heldBytes += bytes;
+    budget.anonymousBytes += bytes;
+    budget.excessBytes += this.excessBytes - excessBytes;
+  }
+
+  private leave(): void {
+    this.reserved.close();
+    this.count(-this.heldBytes);
+    this.budget.anonymous.delete(this);
+  }
+}
+
 /** Counts what one connection makes the process hold. */
 export class ByteAccount {
   heldBytes = 0;
@@ -109,11 +275,17 @@ export class ByteAccount {
   private takenAt = 0;
   private readonly budget: ByteBudget;
   private readonly onCutOff: () => void;
+  private readonly owner: ByteOwner | undefined;
 
-  constructor(budget: ByteBudget, onCutOff: () => void, shed: ShedCalls | undefined) {
+  constructor(budget: ByteBudget, onCutOff: () => void, shed: ShedCalls | undefined, owner?: ByteOwner) {
     this.budget = budget;
     this.shed = shed;
     this.onCutOff = onCutOff;
+    this.owner = owner;
+  }
+
+  get isPeer(): boolean {
+    return this.owner?.precedence === "peer";
   }
 
   /**
@@ -126,7 +298,8 @@ export class ByteAccount {
     this.takenAt += ((budget.takenBytes - this.takenAt) * bytes) / this.heldBytes;
     budget.takenBytes += bytes;
     budget.heldBytes += bytes;
-    while (budget.heldBytes > budget.bytesMax) budget.relieve();
+    this.owner?.count(bytes);
+    budget.relieve();
   }
 
   /** Says how much of the held memory is responses that wait for the client. */
@@ -155,15 +328,16 @@ export class ByteAccount {
     assert(bytes <= this.heldBytes, "more bytes released than held");
     this.heldBytes -= bytes;
     this.budget.heldBytes -= bytes;
+    this.owner?.count(-bytes);
   }
 
   /** Releases everything that is left. */
   close(): void {
     if (this.closed) return;
     this.setUnread(0);
+    this.release(this.heldBytes);
     this.closed = true;
-    this.budget.heldBytes -= this.heldBytes;
-    this.heldBytes = 0;
+    this.owner?.accounts.delete(this);
     this.budget.forget(this);
   }
 

@@ -28,6 +28,20 @@ export class FairQueue<Key, Item> {
     return item;
   }
 
+  /** Removes and returns the latest item of the key with the most. The queue must not be empty. */
+  takeFromLongest(): Item {
+    let longest: Item[] = [];
+    let longestKey!: Key;
+    for (const [key, queue] of this.queues) {
+      if (queue.length < longest.length) continue;
+      longest = queue;
+      longestKey = key;
+    }
+    if (longest.length === 1) this.queues.delete(longestKey);
+    this.length--;
+    return longest.pop()!;
+  }
+
   /** Removes the items for which `isWanted` returns false. */
   keep(isWanted: (item: Item) => boolean): void {
     for (const [key, queue] of this.queues) {

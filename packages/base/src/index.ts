@@ -56,7 +56,7 @@ export {
 } from "./real-native-gate.ts";
 export * from "./real-pending-calls.ts";
 export * from "./real-shared-descriptors.ts";
-export { type Step, StepRunner } from "./real-step-runner.ts";
+export { type Scheduler, type Step, StepRunner } from "./real-step-runner.ts";
 export * from "./real-system-calls.ts";
 export { startThread } from "./real-thread.ts";
 export { startTicker, type Ticker } from "./real-ticker.ts";

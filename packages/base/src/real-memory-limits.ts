@@ -63,7 +63,7 @@ export const CLIENT_MEMORY: Limit = {
   reason:
     "Incomplete requests, unread responses and open watches hold memory for as long as the client chooses.",
   whenFull:
-    "the heaviest calls of the connection with the largest and oldest backlog fail with Unavailable. If no call is to blame, the connection is closed",
+    "anonymous connections are closed. Then the heaviest calls of the client with the largest and oldest backlog fail with Unavailable. If no call is to blame, the connection is closed",
   flag: "--client-memory-megabytes",
 };
 

@@ -9,6 +9,9 @@ import { SliceScheduler, TimeSlice } from "./slice-scheduler.ts";
 /** One step takes about a millisecond. Returns whether there is more to do now. */
 export type Step = () => boolean;
 
+/** Decides when the work of a connection runs. */
+export type Scheduler = Pick<StepRunner, "mustWait" | "time" | "add">;
+
 const QUICK_BYTES = 1024;
 /** How long all steps of a turn together may take. */
 const TURN_MS = 5;

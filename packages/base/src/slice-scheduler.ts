@@ -9,6 +9,9 @@
 import type { Clock } from "./clock.ts";
 import { FairQueue } from "./fair-queue.ts";
 
+/** One very long step must not stop its kind of work for more turns than this. */
+const CARRIED_TURNS_MAX = 16;
+
 /** The time that one kind of work may use in one turn. */
 export class TimeSlice {
   private readonly clock: Pick<Clock, "nowMs">;
@@ -35,16 +38,22 @@ export class TimeSlice {
     this.startedAtMs = undefined;
   }
 
+  /** Like `renew`, but time beyond the budget counts toward the next turns. */
+  carryOver(): void {
+    this.timedMs = Math.min(Math.max(this.timedMs - this.budgetMs, 0), CARRIED_TURNS_MAX * this.budgetMs);
+  }
+
   /** Counts all time from now until `renew`, for work that `time` cannot enclose. */
   start(): void {
     this.startedAtMs ??= this.clock.nowMs();
   }
 
-  /** Runs `work` at once, and counts its time. */
+  /** Runs `work` at once, and counts its time. Nested calls count once. */
   time<Result>(work: () => Result): Result {
+    const { timedMs } = this;
     const startedAtMs = this.clock.nowMs();
     const result = work();
-    this.timedMs += this.clock.nowMs() - startedAtMs;
+    this.timedMs = timedMs + this.clock.nowMs() - startedAtMs;
     return result;
   }
 }

@@ -131,3 +131,8 @@ export function remoteAddressOf(socket: {
   const host = remoteAddress.startsWith("::ffff:") ? remoteAddress.slice(7) : remoteAddress;
   return host.includes(":") ? `[${host}]:${remotePort}` : `${host}:${remotePort}`;
 }
+
+/** The result of {@link remoteAddressOf} without its port. */
+export function hostOf(address: string): string {
+  return address.replace(/:\d+$/, "");
+}

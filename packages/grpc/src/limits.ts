@@ -46,6 +46,14 @@ export const TURN_INPUT_TIME: Limit = {
   whenFull: "the rest waits for the next turn, and those that have waited longest go first",
 };
 
+export const TURN_INPUT_TIME_MAX: Limit = {
+  name: "time per turn for all input of authenticated connections",
+  value: 20,
+  unit: "ms",
+  reason: "Thousands of connections can each complete a costly request at the same moment.",
+  whenFull: "as above",
+};
+
 export const TURN_OUTPUT: Limit = {
   name: "responses of a connection written in a turn",
   value: 524_288,
@@ -158,6 +166,7 @@ export const GRPC_LIMITS: readonly Limit[] = [
   UNREAD_REQUEST_BYTES,
   TURN_WORK,
   TURN_INPUT_TIME,
+  TURN_INPUT_TIME_MAX,
   TURN_OUTPUT,
   TURN_OUTPUT_TIME,
   UNREAD_OUTPUT,

@@ -109,10 +109,10 @@ export class Http1Exchange implements Exchange {
   }
 }
 
-function peerOf({ socket }: ServedRequest): SocketPeer {
+function peerOf({ socket, gate }: ServedRequest): SocketPeer {
   const known = peers.get(socket);
   if (known !== undefined) return known;
-  const peer = new SocketPeer(socket);
+  const peer = new SocketPeer(socket, gate);
   peers.set(socket, peer);
   return peer;
 }

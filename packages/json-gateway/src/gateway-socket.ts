@@ -33,31 +33,38 @@ type SocketListener = Pick<GatewayStream, "onData" | "onDrain" | "onDisconnect">
 export class GatewaySockets {
   private readonly gateway: Gateway;
   private readonly sockets: WebSocketServer;
+  /** Handles each chunk within the step of its gate, which counts the time. */
+  private readonly anonymousSockets: WebSocketServer;
 
   constructor(gateway: Gateway) {
     this.gateway = gateway;
     const maxPayload = gateway.parts.server.options.maxReceiveMessageBytes * TOKEN_BYTES_FACTOR;
     const partsMax = Math.max(SOCKET_PARTS_MAX, Math.ceil(maxPayload / SOCKET_PART_BYTES));
-    this.sockets = new WebSocketServer({
+    const options = {
       noServer: true,
       clientTracking: false,
       perMessageDeflate: false,
       autoPong: false,
-      // Handles one message or ping in each turn. A chunk of 64 KiB can contain thousands of them,
-      // and other work must get a turn.
-      allowSynchronousEvents: false,
       maxPayload,
       maxFragments: partsMax,
       maxBufferedChunks: partsMax,
-      handleProtocols: (protocols) => (protocols.has(BEARER) ? BEARER : false),
-    });
+      handleProtocols: (protocols: Set<string>) => (protocols.has(BEARER) ? BEARER : false),
+    };
+    // Handles one message or ping in each turn. A chunk of 64 KiB can contain thousands of them,
+    // and other work must get a turn.
+    this.sockets = new WebSocketServer({ ...options, allowSynchronousEvents: false });
+    this.anonymousSockets = new WebSocketServer({ ...options, allowSynchronousEvents: true });
   }
 
   /** `exchange` is the handshake. The upgrade is its response. */
   accept(exchange: Exchange, url: RequestUrl, { socket, firstBytes }: TakenSocket): void {
-    this.sockets.handleUpgrade(handshakeOf(exchange), socket, firstBytes, (ws) => {
+    const call = this.gatewayCall(exchange, url);
+    const { gate } = exchange.peer;
+    if ("context" in call) this.gateway.maybeOpenGate(exchange, call.context);
+    gate?.lock();
+    const sockets = gate?.isAnonymous ? this.anonymousSockets : this.sockets;
+    sockets.handleUpgrade(handshakeOf(exchange), socket, firstBytes, (ws) => {
       const transport = new WebSocketTransport(ws, socket, exchange);
-      const call = this.gatewayCall(exchange, url);
       if ("code" in call) return transport.reject(call);
       withActivity({ path: call.route.path, peer: exchange.peer }, () => {
         if (call.route.kind === "bidi") this.stream(transport, call);
@@ -94,7 +101,12 @@ export class GatewaySockets {
       onLastRequest: (rejected) => rejected && transport.reject(rejected),
       onBacklog: (waits) => transport.onBacklog(waits),
     };
-    const requests = new RequestSequence(consumer, this.gateway.requestForm(call), this.gateway.scheduler);
+    const { gateway } = this;
+    const requests = new RequestSequence(
+      consumer,
+      gateway.requestForm(call),
+      gateway.schedulerFor(transport.peer),
+    );
     transport.serve({
       onData: (bytes) => requests.add(bytes),
       onDisconnect: () => requests.stop(),

@@ -3,7 +3,7 @@
  * lines. HTTP and WebSockets use the same code with different transports.
  */
 
-import type { ByteAccount, StepRunner } from "@etcd-ts/base";
+import type { ByteAccount, Scheduler } from "@etcd-ts/base";
 import { CancelReason, Code, LocalStreamCall, type Peer, type Router, type StreamSink } from "@etcd-ts/grpc";
 import { type BodyListener, type Exchange, type HeaderFields, JSON_TYPE } from "@etcd-ts/http";
 import type { Status } from "@etcd-ts/proto";
@@ -44,9 +44,9 @@ export interface OpenEndedCall {
 /** What a stream needs from its `Gateway`. */
 interface StreamOwner {
   readonly parts: { readonly server: Router };
-  readonly scheduler: StepRunner;
   readonly faults: FaultListener;
   readonly openEnded: Set<OpenEndedCall>;
+  schedulerFor(peer: Peer): Scheduler;
 }
 
 export class GatewayStream implements BodyListener, JsonTarget, OpenEndedCall, RequestConsumer, StreamSink {
@@ -66,7 +66,8 @@ export class GatewayStream implements BodyListener, JsonTarget, OpenEndedCall, R
     context: CallContext,
     forms: StreamForms,
   ) {
-    const { scheduler, faults } = gateway;
+    const { faults } = gateway;
+    const scheduler = gateway.schedulerFor(transport.peer);
     this.gateway = gateway;
     this.transport = transport;
     this.account = transport.account;
@@ -140,7 +141,8 @@ export class GatewayStream implements BodyListener, JsonTarget, OpenEndedCall, R
     if (rejected === undefined || isMalformed) this.call.halfClose();
     else this.call.abort(rejected, CancelReason.REJECTED);
     if (!isMalformed || this.hasRequests) return;
-    setImmediate(() => this.gateway.scheduler.add(() => this.rejectIfSilent(rejected)));
+    const scheduler = this.gateway.schedulerFor(this.transport.peer);
+    setImmediate(() => scheduler.add(() => this.rejectIfSilent(rejected)));
   }
 
   private rejectIfSilent(rejected: Status): false {

@@ -3,8 +3,22 @@
  * (`http-endpoints.md` 8). Streaming calls are in `gateway-stream.ts`.
  */
 
-import { type ByteAccount, ByteReservation, currentActivity, StepRunner, withActivity } from "@etcd-ts/base";
-import { Code, LocalUnaryCall, type Router, type UnaryResult } from "@etcd-ts/grpc";
+import {
+  type ByteAccount,
+  ByteReservation,
+  currentActivity,
+  type Scheduler,
+  StepRunner,
+  withActivity,
+} from "@etcd-ts/base";
+import {
+  Code,
+  LocalUnaryCall,
+  type Peer,
+  type Router,
+  type UnaryResult,
+  withoutCertificate,
+} from "@etcd-ts/grpc";
 import {
   type BodyListener,
   type Exchange,
@@ -73,6 +87,15 @@ export class Gateway {
     return this.parts.server.options;
   }
 
+  /** The steps of anonymous clients do not queue in front of those of others. */
+  schedulerFor({ gate }: Peer): Scheduler {
+    return gate?.isAnonymous ? gate : this.scheduler;
+  }
+
+  maybeOpenGate({ peer }: Exchange, { metadata }: CallContext): void {
+    this.parts.server.maybeOpenGate(withoutCertificate(peer), metadata);
+  }
+
   find(path: string): GatewayRoute | undefined {
     this.routes ??= gatewayRoutes();
     return this.routes.get(path);
@@ -84,6 +107,7 @@ export class Gateway {
     if (exchange.method !== "POST") return respondWithStatus(exchange, METHOD_NOT_ALLOWED);
     const outcome = callContext(exchange, url);
     if (!outcome.ok) return respondWithStatus(exchange, outcome.rejected);
+    this.maybeOpenGate(exchange, outcome.context);
     const call: GatewayCall = { route, context: outcome.context, textMode: outcome.textMode };
     withActivity({ path: route.path, peer: exchange.peer }, () => this.begin(exchange, call));
   }
@@ -260,8 +284,9 @@ class UnaryExchange implements JsonTarget {
   }
 
   private writeRest(printer: JsonPrinter): void {
-    const { exchange } = this;
-    const writer = new JsonWriter(this, this.gateway, 0);
+    const { exchange, gateway } = this;
+    const scheduler = gateway.schedulerFor(exchange.peer);
+    const writer = new JsonWriter(this, { scheduler, faults: gateway.faults }, 0);
     exchange.onDisconnect = () => writer.stop();
     exchange.onDrain = () => writer.onDrain();
     writer.add(printer);

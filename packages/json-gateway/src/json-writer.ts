@@ -7,7 +7,7 @@ import {
   type ByteAccount,
   ByteReservation,
   currentActivity,
-  type StepRunner,
+  type Scheduler,
   withActivity,
 } from "@etcd-ts/base";
 import { Code } from "@etcd-ts/grpc";
@@ -30,7 +30,7 @@ export interface JsonTarget {
 }
 
 export interface WriterParts {
-  readonly scheduler: StepRunner;
+  readonly scheduler: Scheduler;
   readonly faults: FaultListener;
 }
 

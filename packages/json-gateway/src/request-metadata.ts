@@ -4,6 +4,7 @@
  * handshakes.
  */
 
+import { hostOf } from "@etcd-ts/base";
 import { type CallOrigin, LocalMetadata, timeoutToMs, withoutCertificate } from "@etcd-ts/grpc";
 import type { Exchange, RequestUrl } from "@etcd-ts/http";
 import type { Status } from "@etcd-ts/proto";
@@ -82,7 +83,7 @@ function addField(fields: string[], name: string, value: string): Status | undef
 
 function forwardedFor(exchange: Exchange): string {
   const before = exchange.header("x-forwarded-for");
-  const address = exchange.peer.address.replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1");
+  const address = hostOf(exchange.peer.address).replace(/^\[(.*)\]$/, "$1");
   return before === undefined ? address : `${before}, ${address}`;
 }
 

@@ -8,7 +8,7 @@ import {
   type ByteAccount,
   ByteReservation,
   currentActivity,
-  type StepRunner,
+  type Scheduler,
   switchActivity,
 } from "@etcd-ts/base";
 import type { Status } from "@etcd-ts/proto";
@@ -30,7 +30,7 @@ export interface RequestConsumer {
 export class RequestSequence {
   private readonly consumer: RequestConsumer;
   private readonly form: RequestForm;
-  private readonly scheduler: StepRunner;
+  private readonly scheduler: Scheduler;
   private readonly reservation: ByteReservation;
   private readonly activity = currentActivity();
   private reader: RequestReader;
@@ -43,7 +43,7 @@ export class RequestSequence {
   private isBodyOver = false;
   private isOver = false;
 
-  constructor(consumer: RequestConsumer, form: RequestForm, scheduler: StepRunner) {
+  constructor(consumer: RequestConsumer, form: RequestForm, scheduler: Scheduler) {
     this.consumer = consumer;
     this.form = form;
     this.scheduler = scheduler;

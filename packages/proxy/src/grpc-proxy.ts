@@ -137,6 +137,8 @@ function createServer(flags: GrpcProxyFlags, logger: Logger): GrpcServer {
     maxReceiveMessageBytes: Math.max(flags["max-send-bytes"], maxReceiveMessageBytes),
     maxHeaderListBytes: METADATA_BYTES.value,
     budget: new ByteBudget(clientBytesOf(0, memoryOfProcess())),
+    // Only the members can check a token.
+    isAuthenticated: () => true,
     keepaliveMinTimeMs: timerMs(flags["grpc-keepalive-min-time"]),
     keepaliveIntervalMs: timerMs(flags["grpc-keepalive-interval"]),
     keepaliveTimeoutMs: timerMs(flags["grpc-keepalive-timeout"]) || keepaliveTimeoutMs,
@@ -194,9 +196,9 @@ function serve(
     serveRequest(exchange, routes),
   );
   const handlers: PortHandlers = {
-    onHttp1: (socket, bytes) => http1.accept(socket, bytes),
-    onHttp2: (socket, bytes) =>
-      server.accept(socket, bytes, servesGrpc && !tls ? {} : { onHttpRequest, servesGrpc }),
+    onHttp1: (socket, bytes, gate) => http1.accept(socket, bytes, gate),
+    onHttp2: (socket, bytes, gate) =>
+      server.accept(socket, bytes, servesGrpc && !tls ? { gate } : { gate, onHttpRequest, servesGrpc }),
   };
   new PortListener(listening, {
     plain: tls ? undefined : handlers,
@@ -204,5 +206,7 @@ function serve(
     count: new ConnectionCount(),
     // A proxy has no files to reserve descriptors for.
     connectionsMax: Number.POSITIVE_INFINITY,
+    budget,
+    precedence: "client",
   });
 }

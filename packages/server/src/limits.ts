@@ -12,7 +12,7 @@ import {
   TXN_OPS_IN_TOTAL_MAX,
 } from "@etcd-ts/proto";
 import { SIGNED_TOKENS_REMEMBERED, TOKEN_BYTES, TOKENS_AWAITED } from "./auth/logins.ts";
-import { PASSWORDS_OF_A_USER, PASSWORDS_WAITING } from "./auth/passwords.ts";
+import { PASSWORDS_WAITING } from "./auth/passwords.ts";
 import { SIMPLE_TOKENS } from "./auth/simple-tokens.ts";
 import { DEFAULT_WATCH_LIMITS } from "./watch/limits.ts";
 import { STREAM_HIGH_WATER_BYTES } from "./watch/watcher.ts";
@@ -118,6 +118,14 @@ export const READ_BYTES_PER_TURN: Limit = {
   whenFull: "The others continue in the next turn.",
 };
 
+export const READS_RELEASED: Limit = {
+  name: "linearizable reads and logins that begin at once",
+  value: 2048,
+  unit: "requests",
+  reason: "All that have arrived during a slow round trip become ready at the same moment.",
+  whenFull: "The others begin in later turns, at least a sixteenth of them in each.",
+};
+
 export const READ_TIME_PER_TURN: Limit = {
   name: "time per turn for long reads",
   value: 3,
@@ -216,6 +224,7 @@ export const CORE_LIMITS: readonly Limit[] = [
   TXN_OPS_IN_TOTAL,
   TXN_DEPTH,
   READS_WAITING,
+  READS_RELEASED,
   READ_BYTES_PER_TURN,
   READ_TIME_PER_TURN,
   READ_BYTES_NEVER_WAITING,
@@ -226,7 +235,6 @@ export const CORE_LIMITS: readonly Limit[] = [
   BYTES_UNCOMMITTED,
   ...WATCH_LIMITS,
   PASSWORDS_WAITING,
-  PASSWORDS_OF_A_USER,
   TOKEN_BYTES,
   SIMPLE_TOKENS,
   SIGNED_TOKENS_REMEMBERED,

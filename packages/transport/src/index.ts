@@ -17,6 +17,7 @@ export {
 export { FailoverUrls } from "./dial/failover-urls.ts";
 export { type HttpProxy, proxyFor, proxyHeaders } from "./dial/proxy.ts";
 export { PREFACE } from "./port/http2-preface.ts";
+export type { InputGate } from "./port/input-gate.ts";
 export { PORT_LIMITS } from "./port/limits.ts";
 export { ListeningSocket } from "./port/listening-socket.ts";
 export { boundUrl, openSocket } from "./port/open-socket.ts";

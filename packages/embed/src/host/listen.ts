@@ -120,14 +120,19 @@ export class ClientListeners {
     const plain = urls.some((url) => !isTls(url)) ? this.plainHandlers(traffic, service) : undefined;
     const tls = urls.some(isTls) ? this.tlsHandlers(traffic, service) : undefined;
     const { count } = this.parts.limits;
-    this.listeners.push(new PortListener(socket, { plain, tls, count, connectionsMax }));
+    const { budget } = this.parts.server.options;
+    this.listeners.push(
+      new PortListener(socket, { plain, tls, count, connectionsMax, budget, precedence: "client" }),
+    );
   }
 
   private plainHandlers(traffic: Traffic, { http1 }: HttpService): PortHandlers {
     const { server } = this.parts;
     return {
-      ...(traffic === "http" ? {} : { onHttp2: (socket, bytes) => server.accept(socket, bytes) }),
-      ...(traffic === "grpc" ? {} : { onHttp1: (socket, bytes) => http1.accept(socket, bytes) }),
+      ...(traffic === "http"
+        ? {}
+        : { onHttp2: (socket, bytes, gate) => server.accept(socket, bytes, { gate }) }),
+      ...(traffic === "grpc" ? {} : { onHttp1: (socket, bytes, gate) => http1.accept(socket, bytes, gate) }),
     };
   }
 
@@ -142,7 +147,7 @@ export class ClientListeners {
     }[traffic];
     return {
       ...this.plainHandlers(traffic, service),
-      onHttp2: (socket, bytes) => server.accept(socket, bytes, options),
+      onHttp2: (socket, bytes, gate) => server.accept(socket, bytes, { ...options, gate }),
       handshakes: new TlsAcceptor({
         identity: this.identity!,
         protocols: PROTOCOLS,

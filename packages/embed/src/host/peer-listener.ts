@@ -54,7 +54,7 @@ export class PeerListeners {
 
   serve(http: Http1Server, { count, membersMax }: ConnectionLimits): void {
     const { identity, log } = this;
-    const onHttp1: ConnectionHandler = (socket, bytes) => http.accept(socket, bytes);
+    const onHttp1: ConnectionHandler = (socket, bytes, gate) => http.accept(socket, bytes, gate);
     this.http = http;
     this.listeners = this.config.listenPeerUrls.map((url, i) => {
       const secured = isTls(url) && identity !== undefined;
@@ -65,7 +65,8 @@ export class PeerListeners {
             handshakes: new TlsAcceptor({ identity, protocols: ["http/1.1"], logger: log, endpoint: "peer" }),
           }
         : undefined;
-      return new PortListener(this.sockets[i]!, { plain, tls, count, connectionsMax: membersMax });
+      const limits = { count, connectionsMax: membersMax, budget: http.budget };
+      return new PortListener(this.sockets[i]!, { plain, tls, ...limits, precedence: "peer" });
     });
   }
 

@@ -22,6 +22,7 @@ import { nowMicros } from "@etcd-ts/logging";
 import { peerHttp } from "@etcd-ts/peer";
 import {
   addMethods,
+  isAuthenticatedCall,
   isExactFor,
   MemberHandle,
   methodTable,
@@ -129,6 +130,7 @@ async function startServer(requested: Config, log: Logger, hooks: ServerHooks): 
     keepaliveTimeoutMs: milliseconds(config.grpcKeepaliveTimeout),
     slowCallMonitor: slow,
     tracer: tracerOf(features),
+    isAuthenticated: (peer, metadata) => isAuthenticatedCall(member, peer, metadata),
     onTurnEnd: () => host.endTurn(),
     onUnexpected: (error) => logFailure(log, error),
   });

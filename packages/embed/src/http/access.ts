@@ -47,7 +47,7 @@ export function enforceAccessRules(
 }
 
 function hasCommonName({ peer }: Exchange): boolean {
-  return [peer.certificate()?.subject?.CN ?? ""].flat().at(-1) !== "";
+  return (peer.commonName ?? "") !== "";
 }
 
 export function corsFields(origin: string): [string, string][] {

@@ -11,7 +11,7 @@
  * without effect. Limits on memory are in memory-accounting.ts.
  */
 
-import type { ByteBudget } from "@etcd-ts/base";
+import type { ByteBudget, ByteOwner } from "@etcd-ts/base";
 import { TURN_WORK } from "../limits.ts";
 import type { DeadlineHost } from "./deadline-wheel.ts";
 import { FloodGuard } from "./flood-guard.ts";
@@ -37,10 +37,14 @@ import { StreamTable } from "./stream-table.ts";
 
 /** What the connection needs from its owner. */
 export interface ConnectionHost extends DeadlineHost {
+  /** Owns the accounts of a connection that a port has accepted. */
+  readonly owner?: ByteOwner | undefined;
   /** The number of the current turn of the event loop. */
   readonly turn: number;
   /** The turn has taken long already: only a small part of a connection's input is handled. */
   readonly turnIsLong: boolean;
+  /** The turn has taken so long that no further input is handled. */
+  readonly turnIsOverrun: boolean;
   /** Output is waiting: call `endTurn` at the end of this turn. */
   onOutput(): void;
   /** The output has reached the size of a turn: write it now. */
@@ -117,6 +121,7 @@ export abstract class Http2Connection<Head extends object = object> implements F
       options.budget.open(
         () => this.onBudgetFull(),
         (bytes, which) => this.shedCalls(bytes, which),
+        host.owner,
       ),
     );
     this.outgoing = new Outgoing(this.memory, () => host.writeEarly());
@@ -170,6 +175,10 @@ export abstract class Http2Connection<Head extends object = object> implements F
   /** Handles bytes from the socket. */
   receive(chunk: Buffer): void {
     this.beginTurn();
+    if (this.host.turnIsOverrun) {
+      this.splitter.stop();
+      this.host.onTurnFull();
+    }
     this.splitter.push(chunk);
   }
 

@@ -53,6 +53,11 @@ export class FrameSplitter {
     this.waitingBytes += chunk.length;
   }
 
+  /** Further chunks wait for `resume`. */
+  stop(): void {
+    this.stopped = true;
+  }
+
   /** Continues after a stop. */
   resume(): void {
     this.stopped = this.closed;

@@ -9,8 +9,8 @@
  */
 
 import type { Socket } from "node:net";
-import { type Activity, switchActivity, TIMER_MS_MAX, withActivity } from "@etcd-ts/base";
-import { takeChunksEarly } from "@etcd-ts/transport";
+import { type Activity, type ByteOwner, switchActivity, TIMER_MS_MAX, withActivity } from "@etcd-ts/base";
+import { type InputGate, takeChunksEarly } from "@etcd-ts/transport";
 import { UNREAD_OUTPUT } from "../limits.ts";
 import type { ConnectionHost, Http2Connection } from "./connection.ts";
 import type { WheelEntry } from "./deadline-wheel.ts";
@@ -40,6 +40,8 @@ export interface LinkOptions {
   readonly handshakeMs: number;
   /** What the work on this connection is attributed to, unless a call claims it. */
   readonly activity?: Activity;
+  /** Paces the work of an anonymous client, in place of the turns. */
+  readonly gate?: InputGate | undefined;
   readonly onClosed: () => void;
 }
 
@@ -143,8 +145,16 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
     return this.turns.number;
   }
 
+  get owner(): ByteOwner | undefined {
+    return this.options.gate?.owner;
+  }
+
   get turnIsLong(): boolean {
-    return this.turns.isLong;
+    return !this.options.gate?.isAnonymous && this.turns.isLong;
+  }
+
+  get turnIsOverrun(): boolean {
+    return !this.options.gate?.isAnonymous && this.turns.isOverrun;
   }
 
   nowMs(): number {
@@ -159,11 +169,13 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
   onTurnFull(): void {
     this.turnFull = true;
     this.socket.pause();
-    this.turns.resumeNext(this);
+    this.onUnblocked();
   }
 
   onUnblocked(): void {
-    this.turns.resumeNext(this);
+    const { gate } = this.options;
+    if (gate?.isAnonymous) gate.later(() => this.resume());
+    else this.turns.resumeNext(this);
   }
 
   onReady(): void {

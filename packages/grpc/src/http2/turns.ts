@@ -7,7 +7,7 @@
  */
 
 import { SliceScheduler, TimeSlice } from "@etcd-ts/base";
-import { TURN_INPUT_TIME, TURN_OUTPUT_TIME } from "../limits.ts";
+import { TURN_INPUT_TIME, TURN_INPUT_TIME_MAX, TURN_OUTPUT_TIME } from "../limits.ts";
 import { DeadlineWheel, type WheelEntry } from "./deadline-wheel.ts";
 
 // Captured on import, so that an application's fake timers do not affect its client.
@@ -57,6 +57,11 @@ export class Turns {
   /** No more time of this turn is for input, except for the small part that is always handled. */
   get isLong(): boolean {
     return this.input.isSpent;
+  }
+
+  /** Not even that part is handled any more. */
+  get isOverrun(): boolean {
+    return this.input.usedMs >= TURN_INPUT_TIME_MAX.value;
   }
 
   flushAtEnd(member: TurnMember): void {

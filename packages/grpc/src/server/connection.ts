@@ -145,6 +145,7 @@ export class Connection extends Http2Connection<RequestHead> {
     }
     const method = fault === undefined ? this.methods.find(head.path) : undefined;
     if (method === undefined) return this.rejectRequest(streamId, head, endsStream);
+    this.methods.maybeOpenGate(this.peer, head);
     const stream = new Stream(this, streamId, head, method);
     this.add(stream, head, endsStream);
     if (head.timeoutMs !== Number.POSITIVE_INFINITY) this.setDeadline(stream, head.timeoutMs);

@@ -211,6 +211,18 @@ it("a turn that has taken long handles little more of each connection", () => {
   assert.equal(served, 64);
 });
 
+it("a turn that is overrun handles nothing more of any connection", () => {
+  const client = new WireClient();
+  let served = 0;
+  client.addUnary(ECHO, () => served++);
+  client.handshake();
+  client.turnIsOverrun = true;
+  client.call(ECHO, "short");
+  assert.equal(served, 0);
+  client.read();
+  assert.equal(served, 1);
+});
+
 it("long messages, compressed messages and long header lists are deferred during a long turn", () => {
   const client = new WireClient();
   const served: number[] = [];

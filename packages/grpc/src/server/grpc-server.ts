@@ -7,6 +7,7 @@
 import type { Socket } from "node:net";
 import type { PeerCertificate, TLSSocket } from "node:tls";
 import { remoteAddressOf } from "@etcd-ts/base";
+import { commonName, type InputGate } from "@etcd-ts/transport";
 import { INITIAL_WINDOW_BYTES } from "../http2/frame.ts";
 import { type KeepaliveOptions, SocketLink } from "../http2/socket-link.ts";
 import { Turns } from "../http2/turns.ts";
@@ -72,11 +73,14 @@ export class GrpcServer extends Router {
       return;
     }
     const { options } = this;
-    const peer = new SocketPeer(socket);
+    const { gate } = accepted;
+    const peer = new SocketPeer(socket, gate);
+    gate?.releaseReserved();
     const linkOptions = {
       keepalive: (accepted.enforcesKeepalive ?? true) ? options : NO_KEEPALIVE,
       handshakeMs: options.handshakeTimeoutMs,
       activity: { peer },
+      gate,
       onClosed: () => this.onClosed(link),
     };
     const link: Link = new SocketLink(this.turns, socket, linkOptions, (host) => {
@@ -173,17 +177,21 @@ export class GrpcServer extends Router {
 export class SocketPeer implements Peer {
   readonly address: string;
   readonly tls: boolean;
+  readonly commonName: string | undefined;
+  readonly gate: InputGate | undefined;
   memo: unknown = undefined;
   /** Captured before the first request, so that nothing the client sends can change it. */
   private readonly verified: PeerCertificate | undefined;
 
   /** A TLS socket must have completed its handshake. */
-  constructor(socket: Socket | TLSSocket) {
+  constructor(socket: Socket | TLSSocket, gate: InputGate | undefined) {
+    this.gate = gate;
     this.address = remoteAddressOf(socket);
     // `instanceof` would load node:tls in a member without TLS.
     this.tls = "encrypted" in socket;
     const certificate = "encrypted" in socket && socket.authorized ? socket.getPeerCertificate() : undefined;
     this.verified = certificate?.raw === undefined ? undefined : certificate;
+    this.commonName = this.verified && commonName(this.verified);
   }
 
   certificate(): PeerCertificate | undefined {

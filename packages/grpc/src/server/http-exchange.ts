@@ -60,7 +60,11 @@ export class HttpExchange extends Http2Stream implements HttpRequest {
 
   /** Not that of the connection, so that a full budget ends only this exchange. */
   get account(): ByteAccount {
-    this.ownAccount ??= this.connection.options.budget.open(() => this.shed());
+    this.ownAccount ??= this.connection.options.budget.open(
+      () => this.shed(),
+      undefined,
+      this.peer.gate?.owner,
+    );
     if (this.finished) this.ownAccount.close();
     return this.ownAccount;
   }

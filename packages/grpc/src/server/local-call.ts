@@ -413,7 +413,8 @@ export class LocalStreamCall extends LocalCall implements StreamCall {
 export function withoutCertificate(peer: Peer): Peer {
   let stripped = strippedPeers.get(peer);
   if (stripped === undefined) {
-    stripped = { address: peer.address, tls: peer.tls, certificate: () => undefined, memo: undefined };
+    const { address, tls, commonName, gate } = peer;
+    stripped = { address, tls, commonName, gate, certificate: () => undefined, memo: undefined };
     strippedPeers.set(peer, stripped);
   }
   return stripped;

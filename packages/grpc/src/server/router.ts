@@ -9,8 +9,10 @@ import { quoted, textOf } from "../message/error-text.ts";
 import type {
   CancelReason,
   GrpcServerOptions,
+  Metadata,
   MethodCounters,
   MethodKind,
+  Peer,
   ServerStreamHandler,
   StreamHandler,
   UnaryCall,
@@ -55,7 +57,13 @@ export function newCounters(path: string, kind: MethodKind): MethodCounters {
 /** The options that apply to every transport. */
 export type RouterOptions = Pick<
   GrpcServerOptions,
-  "budget" | "maxReceiveMessageBytes" | "streamHighWaterBytes" | "slowCallMonitor" | "tracer" | "onUnexpected"
+  | "budget"
+  | "maxReceiveMessageBytes"
+  | "streamHighWaterBytes"
+  | "slowCallMonitor"
+  | "tracer"
+  | "onUnexpected"
+  | "isAuthenticated"
 >;
 
 const MIB = 1_048_576;
@@ -109,6 +117,11 @@ export class Router {
 
   find(path: string): Method | undefined {
     return this.methods.get(path);
+  }
+
+  /** Called with the head of each call, so that a request with a valid token is not paced. */
+  maybeOpenGate(peer: Peer, metadata: Metadata): void {
+    if (peer.gate?.isAnonymous && this.options.isAuthenticated?.(peer, metadata)) peer.gate.open();
   }
 
   /** A graceful stop does not wait for calls of this method, such as watches. */

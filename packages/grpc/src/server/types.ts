@@ -10,6 +10,7 @@
 
 import type { PeerCertificate } from "node:tls";
 import type { ByteAccount, Code } from "@etcd-ts/base";
+import type { InputGate } from "@etcd-ts/transport";
 import type { Http2Options } from "../http2/connection.ts";
 import type { KeepaliveOptions } from "../http2/socket-link.ts";
 import type { CancelReason } from "../http2/stream.ts";
@@ -47,6 +48,10 @@ export interface Peer {
   /** `host:port` as upstream prints it, `@` for a unix socket. */
   readonly address: string;
   readonly tls: boolean;
+  /** The CN of the verified certificate, which `withoutCertificate` keeps for logs. */
+  readonly commonName?: string | undefined;
+  /** The service opens it when the client has authenticated. Undefined without a port. */
+  readonly gate?: InputGate | undefined;
   /** The client's verified certificate. Undefined over plain text, or if none was sent. */
   certificate(): PeerCertificate | undefined;
   /** For the service: what it derived from the peer. */
@@ -240,8 +245,9 @@ export interface HttpRequest {
 
 export type HttpRequestHandler = (request: HttpRequest) => void;
 
-/** How to treat requests of a connection that are not gRPC. */
+/** How to treat a connection, and its requests that are not gRPC. */
 export interface AcceptOptions {
+  readonly gate?: InputGate;
   /**
    * Handles HTTP/2 requests whose content type does not contain `application/grpc`. Without it,
    * they get status 415 or 405.
@@ -309,6 +315,8 @@ export interface GrpcServerOptions extends Http2Options, KeepaliveOptions, Messa
   readonly connectionQueueBytesMax: number;
   readonly slowCallMonitor?: SlowCallMonitor | undefined;
   readonly tracer?: CallTracer | undefined;
+  /** Whether the head of a call proves that its client may use the service. Default: no. */
+  readonly isAuthenticated?: ((peer: Peer, metadata: Metadata) => boolean) | undefined;
   /**
    * Called at the end of every turn in which something arrived or a handler responded, before the
    * output leaves.

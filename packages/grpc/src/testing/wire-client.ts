@@ -86,6 +86,7 @@ export class WireClient implements ConnectionHost {
   readonly deadlines = new Set<WheelEntry>();
   turn = 0;
   turnIsLong = false;
+  turnIsOverrun = false;
   time = 1000;
   ready = false;
   resumes = false;

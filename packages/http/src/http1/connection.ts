@@ -10,7 +10,8 @@
  */
 
 import type { Socket } from "node:net";
-import type { ByteAccount, ByteBudget, StepRunner } from "@etcd-ts/base";
+import type { ByteAccount, ByteBudget, Scheduler, StepRunner } from "@etcd-ts/base";
+import type { InputGate } from "@etcd-ts/transport";
 import type { BodyEvent } from "./chunked-body.ts";
 import { HALF_CLOSED_TIMEOUT, HEAD_TIMEOUT, LINGER_TIMEOUT, READ_AHEAD_BYTES, TURN_SHARE } from "./limits.ts";
 import { encodeRejection, type Rejection } from "./rejection.ts";
@@ -34,6 +35,7 @@ export interface ConnectionOwner {
 
 export class Connection implements RequestTransport {
   readonly socket: Socket;
+  readonly gate: InputGate | undefined;
   readonly account: ByteAccount;
   queuedBytes = 0;
   private readonly owner: ConnectionOwner;
@@ -54,10 +56,11 @@ export class Connection implements RequestTransport {
   private timer: NodeJS.Timeout | undefined;
   private timerMs = 0;
 
-  constructor(socket: Socket, owner: ConnectionOwner) {
+  constructor(socket: Socket, owner: ConnectionOwner, gate: InputGate | undefined) {
     this.socket = socket;
+    this.gate = gate;
     this.owner = owner;
-    this.account = owner.budget.open(() => socket.destroy());
+    this.account = owner.budget.open(() => socket.destroy(), undefined, gate?.owner);
     socket.allowHalfOpen = true;
     socket.on("end", this.onEnd);
     socket.on("error", this.onError);
@@ -77,7 +80,8 @@ export class Connection implements RequestTransport {
 
   /** Whether the connection waits for its turn or its handler, and not for its client. */
   get waitsForServer(): boolean {
-    return !this.closing && (this.yielded || this.request?.waitsForHandler === true);
+    const waitsForTurn = this.yielded || this.gate?.isWaiting === true;
+    return !this.closing && (waitsForTurn || this.request?.waitsForHandler === true);
   }
 
   /** Closes at once if nothing is being served, otherwise after the response. */
@@ -124,7 +128,7 @@ export class Connection implements RequestTransport {
   private readonly onData = (chunk: Buffer): void => {
     if (this.closing) return;
     this.reader.add(chunk);
-    const { scheduler } = this.owner;
+    const { scheduler } = this;
     if (scheduler.mustWait(this.reader.heldBytes)) this.yieldTurn();
     scheduler.time(() => this.pump());
   };
@@ -189,6 +193,10 @@ export class Connection implements RequestTransport {
     }
   }
 
+  private get scheduler(): Scheduler {
+    return this.gate?.isAnonymous ? this.gate : this.owner.scheduler;
+  }
+
   private get wantsEvents(): boolean {
     if (this.closing || this.yielded) return false;
     return this.request === undefined || this.request.wantsBody;
@@ -227,7 +235,7 @@ export class Connection implements RequestTransport {
   private yieldTurn(): void {
     if (this.yielded) return;
     this.yielded = true;
-    this.owner.scheduler.add(() => {
+    this.scheduler.add(() => {
       this.yielded = false;
       if (!this.closing) this.pump();
       return false;

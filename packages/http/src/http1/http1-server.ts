@@ -8,6 +8,7 @@
 
 import type { Socket } from "node:net";
 import { type ByteBudget, StepRunner } from "@etcd-ts/base";
+import type { InputGate } from "@etcd-ts/transport";
 import { Connection, type ConnectionOwner } from "./connection.ts";
 import type { ServedRequest } from "./served-request.ts";
 
@@ -52,12 +53,12 @@ export class Http1Server implements ConnectionOwner {
   }
 
   /** The socket must be paused. `firstBytes` were already read from it. */
-  accept(socket: Socket, firstBytes?: Buffer): void {
+  accept(socket: Socket, firstBytes?: Buffer, gate?: InputGate): void {
     if (this.isDraining || socket.destroyed) {
       socket.destroy();
       return;
     }
-    const connection = new Connection(socket, this);
+    const connection = new Connection(socket, this, gate);
     if (this.idleTimeoutMs > 0)
       socket.setTimeout(this.idleTimeoutMs).on("timeout", () => {
         if (connection.waitsForServer) socket.setTimeout(this.idleTimeoutMs);

@@ -12,6 +12,7 @@
 
 import type { Socket } from "node:net";
 import { assert, type ByteAccount } from "@etcd-ts/base";
+import type { InputGate } from "@etcd-ts/transport";
 import type { BodyEvent } from "./chunked-body.ts";
 import { DirectBody } from "./direct-body.ts";
 import { UNREAD_BODY_BYTES } from "./limits.ts";
@@ -49,6 +50,7 @@ export interface TakenSocket {
 /** The connection, as its request sees it. */
 export interface RequestTransport {
   readonly socket: Socket;
+  readonly gate: InputGate | undefined;
   readonly account: ByteAccount;
   /** Bytes written that the system has not accepted yet. */
   readonly queuedBytes: number;
@@ -104,6 +106,10 @@ export class ServedRequest {
    */
   get account(): ByteAccount {
     return this.transport.account;
+  }
+
+  get gate(): InputGate | undefined {
+    return this.transport.gate;
   }
 
   get socket(): Socket {

@@ -40,7 +40,9 @@ export class MetricsEndpoint {
     this.inFlight++;
     if (this.waiting.push(exchange) > 1) return;
     const activity = currentActivity();
-    setImmediate(() => withActivity(activity, () => this.respondToAll()));
+    const respond = () => withActivity(activity, () => this.respondToAll());
+    const { gate } = exchange.peer;
+    setImmediate(() => (gate?.isAnonymous ? gate.time(respond) : respond()));
   }
 
   private respondToAll(): void {

@@ -122,6 +122,7 @@ function peerOf({ commonName, tls = false }: FakeRequest): Peer {
   return {
     address: "192.0.2.7:4711",
     tls,
+    commonName,
     certificate: () => (commonName === undefined ? undefined : certificate),
     memo: undefined,
   };

@@ -34,6 +34,7 @@ function firstStep({ isCertain = true, appliedIndex = 9, exists = true }): strin
   };
   const exchange = {
     method: "POST",
+    peer: {},
     readBody: (_: number, then: (body: Buffer) => void) => then(Buffer.of(8, 7)),
     respond() {},
   };

@@ -58,6 +58,8 @@ function leaseHandler<R>(
       if (body === undefined) return respondWithError(exchange, 413, "request body too large");
       const request = decoded(decode, body);
       if (request === undefined) return respondWithError(exchange, 400, "error unmarshalling request");
+      // These requests do not name the cluster.
+      exchange.peer.gate?.open();
       const onApplied = (error: Status | undefined) => {
         if (error !== undefined) respondWithError(exchange, 408, NOT_CAUGHT_UP);
         else handle.submit((member) => respond(exchange, member, request));

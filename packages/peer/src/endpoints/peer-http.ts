@@ -11,6 +11,7 @@ import {
   Routes,
   serveRequest,
 } from "@etcd-ts/http";
+import { hex } from "@etcd-ts/server";
 import { addClusterEndpoints } from "./cluster-endpoints.ts";
 import type { PeerHttpParts } from "./endpoint-context.ts";
 import { addLeaseEndpoints } from "./lease-endpoints.ts";
@@ -19,7 +20,13 @@ import { versionEndpoint } from "./version.ts";
 
 export function peerHttp(parts: PeerHttpParts, options: Http1ServerOptions): Http1Server {
   const routes = peerRoutes(parts);
-  return new Http1Server(options, (request) => serveRequest(new Http1Exchange(request), routes));
+  const clusterId = hex(parts.clusterId);
+  return new Http1Server(options, (request) => {
+    const exchange = new Http1Exchange(request);
+    // On a port without client certificates, a member has no better proof.
+    if (exchange.header("x-etcd-cluster-id") === clusterId) request.gate?.open();
+    serveRequest(exchange, routes);
+  });
 }
 
 export function peerRoutes(parts: PeerHttpParts): Routes {

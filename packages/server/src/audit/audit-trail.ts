@@ -104,7 +104,7 @@ function peerText(peer: Peer): string {
 }
 
 function describePeer(peer: Peer): string {
-  const name = [peer.certificate()?.subject?.CN ?? ""].flat().at(-1)!;
+  const name = peer.commonName ?? "";
   const certificate = name === "" ? "" : `,"certificate":${JSON.stringify(name)}`;
   return `"remote":${JSON.stringify(peer.address)}${certificate}`;
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { PASSWORDS_OF_A_USER, PASSWORDS_WAITING, Passwords } from "./passwords.ts";
+import { PASSWORDS_WAITING, Passwords } from "./passwords.ts";
 
 /** Password work that finishes when the test says so. */
 class HeldWork {
@@ -21,8 +21,12 @@ class HeldWork {
   }
 }
 
-function caller<Result>(onResponse: (response: Result | undefined) => void, isGone = () => false) {
-  return { onResponse, isGone };
+function caller<Result>(
+  onResponse: (response: Result | undefined) => void,
+  isGone = () => false,
+  address = "a:1",
+) {
+  return { address, onResponse, isGone };
 }
 
 function newPasswords() {
@@ -56,8 +60,9 @@ test("a correct password is forgotten once the queue has drained", () => {
 test("a correct guess neither enters a full queue nor overtakes wrong ones", () => {
   const { work, results, login } = loginsOfAnn();
   for (const password of ["x", "y", "z", "x"]) login(password);
-  while (login("y"));
-  assert.equal(login("x"), false);
+  while (results.length === 0) login("y");
+  login("x");
+  assert.deepEqual(results.splice(0), [undefined, undefined]);
   for (const expected of [[true], [true, false], [true, false, false, true]]) {
     work.respondToAll();
     assert.deepEqual(results, expected);
@@ -137,43 +142,50 @@ test("a password is not checked after its client has disconnected", () => {
 
 test("logins beyond the queue limit are rejected until others finish or disconnect", () => {
   const { work, passwords } = newPasswords();
-  const gone = new Set<number>();
+  const [gone, rejected] = [new Set<number>(), [] as number[]];
   const login = (i: number) =>
     passwords.check(
       `user ${i}`,
       `${i}`,
       "hash of x",
       caller(
-        () => {},
+        (isRight) => isRight ?? rejected.push(i),
         () => gone.has(i),
       ),
     );
   // One more than the queue holds, since the first one is being checked.
-  for (let i = 0; i <= PASSWORDS_WAITING.value; i++) assert.equal(login(i), true);
-  assert.equal(login(-1), false);
-  gone.add(7);
-  assert.equal(login(-1), true);
-  assert.equal(login(-2), false);
+  for (let i = 0; i <= PASSWORDS_WAITING.value; i++) login(i);
+  login(-1);
   work.respondToAll();
-  assert.equal(login(-2), true);
+  login(-2);
+  assert.deepEqual(rejected.splice(0), [-1]);
+  gone.add(7);
+  // A disconnect is noticed within some arrivals.
+  for (let i = 0; i < 40; i++) login(-10 - i);
+  assert.equal(rejected.length, 39);
 });
 
-test("other users can log in during a brute-force attack on one password", () => {
-  const { work, passwords } = newPasswords();
-  const responses: (string | undefined)[] = [];
-  const login = (user: string, password: string) =>
-    passwords.check(
-      user,
-      password,
-      "hash of x",
-      caller((isRight) => responses.push(`${user} ${isRight}`)),
-    );
-  for (let i = 0; i <= PASSWORDS_OF_A_USER.value; i++) assert.equal(login("root", `${i}`), true);
-  assert.equal(login("root", "one more"), false);
-  assert.equal(login("ann", "x"), true);
-  for (let i = 0; i < 3; i++) work.respondToAll();
-  assert.deepEqual(responses, ["root false", "root false", "ann true"]);
-});
+for (const [who, user, attackerOf] of [
+  ["other users", "ann", (i: number) => `host${i}:1`],
+  ["the same user at another address", "root", (i: number) => `host:${i}`],
+] as const) {
+  test(`${who} can log in while guesses at one password fill the queue`, () => {
+    const { work, passwords } = newPasswords();
+    const responses: (boolean | undefined)[] = [];
+    const login = (name: string, password: string, address: string) =>
+      passwords.check(
+        name,
+        password,
+        "hash of x",
+        caller((isRight) => responses.push(isRight), undefined, address),
+      );
+    for (let i = 0; i <= PASSWORDS_WAITING.value; i++) login("root", `${i}`, attackerOf(i));
+    login(user, "x", "honest:1");
+    login("root", "one more", attackerOf(0));
+    for (let i = 0; i < 3; i++) work.respondToAll();
+    assert.deepEqual(responses, [undefined, undefined, false, false, true]);
+  });
+}
 
 test("password checks fail while no thread can be started, and succeed afterwards", () => {
   const { work, passwords } = newPasswords();

@@ -1,7 +1,7 @@
 /**
  * The bounded queue in front of the bcrypt threads ({@link PasswordWork}). A thread gets one task
  * at a time, so that tasks of cancelled calls can be dropped. Users take turns, so that guessing
- * one user's password does not lock out the others.
+ * one user's password does not lock out the others, and so do the addresses of each user.
  *
  * Invariant: a password is examined only at the head of the queue while a thread is free, and a
  * wrong one then occupies that thread for a full check. Neither admission nor the position in the
@@ -12,26 +12,22 @@
  */
 
 import { createHash } from "node:crypto";
-import { FairQueue, type Limit } from "@etcd-ts/base";
+import { FairQueue, hostOf, type Limit } from "@etcd-ts/base";
 
 export const PASSWORDS_WAITING: Limit = {
   name: "passwords waiting to be checked or hashed",
   value: 2000,
   unit: "requests",
   reason: "each costs about a tenth of a second of CPU, so a storm of logins would queue for hours",
-  whenFull: "the login is rejected with `etcdserver: too many requests`",
-};
-
-export const PASSWORDS_OF_A_USER: Limit = {
-  name: "passwords of one user among them",
-  value: 1000,
-  unit: "requests",
-  reason: "guesses at one user's password would fill the queue",
-  whenFull: "as above; other users can log in",
+  whenFull:
+    "the latest login of the user and address with the most fails with `etcdserver: too many requests`",
 };
 
 /** The queue of passwords to be hashed. No user has this name. */
 const NEW_PASSWORDS = "";
+
+/** To look at all tasks at each arrival would make a burst of logins quadratic. */
+const TASKS_SWEPT_PER_ARRIVAL = 64;
 
 /** bcrypt reads only the first 72 bytes of a password, and each character has at least one byte. */
 const PASSWORD_CHARACTERS_READ = 72;
@@ -50,37 +46,35 @@ export interface PasswordWork {
 
 /** A caller that waits for a response. */
 export interface PasswordCaller<Result> {
-  /** The response is undefined if the system has no thread for the work. */
+  /** `host:port` of the client. */
+  readonly address: string;
+  /** The response is undefined if the queue is full, or the system has no thread for the work. */
   readonly onResponse: (response: Result | undefined) => void;
   /** Whether the caller has given up. */
   readonly isGone: () => boolean;
 }
 
 interface Task {
-  readonly isGone: () => boolean;
+  readonly caller: PasswordCaller<never>;
   /** Either completes at once, or occupies a thread. */
   readonly run: () => void;
 }
 
 export class Passwords {
   private readonly work: PasswordWork;
-  /** By user. */
-  private readonly queue = new FairQueue<string, Task>();
+  /** By user, and then by host. The first user has the next turn. None is empty. */
+  private readonly queues = new Map<string, FairQueue<string, Task>>();
   /** By user: a digest of the stored hash and the password that matched it in the current burst. */
   private readonly verified = new Map<string, string>();
   private inFlight = 0;
+  private arrivalsUntilSweep = 0;
 
   constructor(work: PasswordWork) {
     this.work = work;
   }
 
-  /** Returns false, and never calls back, if the queue is full. */
-  check(
-    user: string,
-    password: string,
-    storedHash: string,
-    { isGone, onResponse }: PasswordCaller<boolean>,
-  ): boolean {
+  check(user: string, password: string, storedHash: string, caller: PasswordCaller<boolean>): void {
+    const { onResponse } = caller;
     const significant = password.slice(0, PASSWORD_CHARACTERS_READ);
     const run = () => {
       const digest = createHash("sha256")
@@ -93,26 +87,43 @@ export class Passwords {
       });
       this.work.check(significant, storedHash, onChecked);
     };
-    return this.enqueue(user, { isGone, run });
+    this.enqueue(user, { caller, run });
   }
 
-  /** Returns false, and never calls back, if the queue is full. */
-  hash(password: string, { isGone, onResponse }: PasswordCaller<string>): boolean {
-    return this.enqueue(NEW_PASSWORDS, {
-      isGone,
-      run: () => this.work.hash(password, this.occupyThread(onResponse)),
-    });
+  hash(password: string, caller: PasswordCaller<string>): void {
+    const run = () => this.work.hash(password, this.occupyThread(caller.onResponse));
+    this.enqueue(NEW_PASSWORDS, { caller, run });
   }
 
-  private enqueue(user: string, task: Task): boolean {
-    const { queue } = this;
-    // The request of a cancelled call no longer counts toward its client's memory budget.
-    queue.keep(({ isGone }) => !isGone());
-    if (queue.lengthOf(user) >= PASSWORDS_OF_A_USER.value || queue.length >= PASSWORDS_WAITING.value)
-      return false;
-    queue.push(user, task);
+  private enqueue(user: string, task: Task): void {
+    const { queues } = this;
+    if (--this.arrivalsUntilSweep < 0) this.dropCanceled();
+    let longest = queues.get(user) ?? new FairQueue<string, Task>();
+    longest.push(hostOf(task.caller.address), task);
+    queues.set(user, longest);
+    let waiting = 0;
+    for (const queue of queues.values()) {
+      if (queue.length > longest.length) longest = queue;
+      waiting += queue.length;
+    }
+    if (waiting > PASSWORDS_WAITING.value) {
+      const { caller } = longest.takeFromLongest();
+      // It had one task only if all have, and then the new task's user lost it.
+      if (longest.length === 0) queues.delete(user);
+      caller.onResponse(undefined);
+    }
     this.drain();
-    return true;
+  }
+
+  /** The request of a cancelled call no longer counts toward its client's memory budget. */
+  private dropCanceled(): void {
+    let waiting = 0;
+    for (const [user, queue] of this.queues) {
+      queue.keep(({ caller }) => !caller.isGone());
+      if (queue.length === 0) this.queues.delete(user);
+      waiting += queue.length;
+    }
+    this.arrivalsUntilSweep = Math.floor(waiting / TASKS_SWEPT_PER_ARRIVAL);
   }
 
   /** Counts a thread as busy until the returned callback gets the thread's result. */
@@ -126,9 +137,12 @@ export class Passwords {
   }
 
   private drain(): void {
-    while (this.inFlight < (this.work.concurrency ?? 1) && this.queue.length > 0) {
-      const task = this.queue.take();
-      if (!task.isGone()) task.run();
+    while (this.inFlight < (this.work.concurrency ?? 1) && this.queues.size > 0) {
+      const [user, queue] = this.queues.entries().next().value!;
+      const task = queue.take();
+      this.queues.delete(user);
+      if (queue.length > 0) this.queues.set(user, queue);
+      if (!task.caller.isGone()) task.run();
     }
     if (this.inFlight === 0) this.verified.clear();
   }

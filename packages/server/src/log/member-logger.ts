@@ -4,6 +4,7 @@
  */
 
 import { formatMilliseconds, HERE, humanBytes, type LogFields, type Logger } from "@etcd-ts/base";
+import type { Call } from "@etcd-ts/grpc";
 import type { CompactionHash } from "@etcd-ts/mvcc";
 import type { Logger as RaftLogger } from "@etcd-ts/raft";
 import type { WalPosition } from "@etcd-ts/storage";
@@ -252,11 +253,14 @@ export class MemberLogger {
     this.logger.info(HERE, "grpc service status changed", { service: "", status });
   }
 
-  snapshotBegins(bytes: number, storageVersion: string): void {
+  snapshotBegins(bytes: number, storageVersion: string, { peer, caller }: Call): void {
     this.logger.info(HERE, "sending database snapshot to client", {
       "total-bytes": bytes,
       size: humanBytes(bytes),
       "storage-version": storageVersion,
+      "remote-addr": peer.address,
+      user: caller || undefined,
+      "certificate-common-name": peer.commonName,
     });
   }
 

@@ -17,7 +17,7 @@ import type { Read, ReadTurn } from "./read.ts";
 
 export type ClientMemory = Pick<
   ByteBudget,
-  "bytesMax" | "heldBytes" | "unreadBytes" | "expectReading" | "dropUnread"
+  "bytesMax" | "availableBytes" | "unreadBytes" | "expectReading" | "dropUnread"
 >;
 
 /** The share of the free memory that a read other than the head may hold. */
@@ -77,7 +77,7 @@ export class ReadAdmission {
 
   /** Connections report their memory at the end of the turn. */
   private get freeBytes(): number {
-    return this.memory.bytesMax - this.memory.heldBytes - this.turn.copiedBytes;
+    return this.memory.availableBytes - this.turn.copiedBytes;
   }
 
   private get missingBytes(): number {

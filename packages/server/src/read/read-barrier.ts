@@ -11,7 +11,7 @@
  */
 
 import { ERRORS } from "@etcd-ts/proto";
-import { READS_WAITING } from "../limits.ts";
+import { READS_RELEASED, READS_WAITING } from "../limits.ts";
 import { BarrierRead, type Read } from "./read.ts";
 
 /** A round without a response is repeated after this time. */
@@ -73,13 +73,19 @@ export class ReadBarrier {
     this.round = undefined;
   }
 
-  /** Returns the reads that can run after `appliedIndex` is applied. */
+  hasReady(appliedIndex: number): boolean {
+    return this.confirmed.length > 0 && this.confirmed[0]!.index <= appliedIndex;
+  }
+
+  /** Returns reads that can run after `appliedIndex` is applied. Of very many, some remain. */
   takeReady(appliedIndex: number): readonly Read[] {
     let ready: readonly Read[] = [];
-    while (this.confirmed.length > 0 && this.confirmed[0]!.index <= appliedIndex) {
-      ready = ready.concat(this.confirmed.shift()!.reads);
-    }
-    return ready;
+    while (this.hasReady(appliedIndex)) ready = ready.concat(this.confirmed.shift()!.reads);
+    if (ready.length <= READS_RELEASED.value) return ready;
+    // With a fixed number, the rest could grow without bounds.
+    const count = Math.max(READS_RELEASED.value, Math.floor(ready.length / 16));
+    this.confirmed.unshift({ index: appliedIndex, reads: ready.slice(count) });
+    return ready.slice(0, count);
   }
 
   /**

@@ -78,6 +78,7 @@ export class ReadPath {
 
   onTurn(): void {
     this.queue.onTurn(this.context.nowMs);
+    if (this.barrier.hasReady(this.context.state.appliedIndex)) this.onApplied();
   }
 
   onFetch(fetch: number): void {
@@ -112,7 +113,9 @@ export class ReadPath {
   }
 
   onApplied(): void {
-    for (const read of this.barrier.takeReady(this.context.state.appliedIndex)) this.queue.begin(read);
+    const { appliedIndex } = this.context.state;
+    for (const read of this.barrier.takeReady(appliedIndex)) this.queue.begin(read);
+    if (this.barrier.hasReady(appliedIndex)) this.context.wake();
   }
 
   /** Called when another member leads. The reads of the current round fail, as upstream. */

@@ -119,14 +119,14 @@ function hashForAdmin(
   if (Buffer.byteLength(password) > PASSWORD_BYTES_MAX) return reject(call, ERRORS.passwordTooLong);
   const read = new BarrierRead((rejection) => {
     if (rejection !== undefined) return reject(call, rejection);
-    const isTaken = passwords.hash(password, {
+    passwords.hash(password, {
+      address: call.peer.address,
       isGone: () => call.cancelled,
       onResponse: (hash) => {
         if (hash === undefined) reject(call, ERRORS.tooManyRequests);
         else then(Buffer.from(hash).toString("base64"));
       },
     });
-    if (!isTaken) reject(call, ERRORS.tooManyRequests);
   });
   readFor(member, call, read, (_, identity) => rejectionOf(member.auth, identity, "admin"));
 }

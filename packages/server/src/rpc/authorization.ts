@@ -76,11 +76,22 @@ type Lookup = Identity | Status | { readonly after: number };
 
 function lookUp(member: AuthMember, call: CalledBy, sinceMs: number): Lookup {
   const found = lookUpCaller(member, call, sinceMs);
-  if ("user" in found) call.caller = found.user;
+  if (!("user" in found)) return found;
+  call.caller = found.user;
+  // The token may have been too new for this member when the call began.
+  if (isAuthenticated(found)) call.peer.gate?.open();
   return found;
 }
 
-function lookUpCaller(member: AuthMember, call: CalledBy, sinceMs: number): Lookup {
+/** Whether auth is off, or the caller has a token or certificate that this member knows already. */
+export function isAuthenticatedCall(member: AuthMember, peer: Peer, metadata: Metadata): boolean {
+  const found = lookUpCaller(member, { peer, metadata }, member.nowMs);
+  return !member.auth.enabled || ("user" in found && isAuthenticated(found));
+}
+
+type Credentials = Pick<CalledBy, "peer" | "metadata">;
+
+function lookUpCaller(member: AuthMember, call: Credentials, sinceMs: number): Lookup {
   if (!member.auth.enabled) return NOBODY;
   const { auth, logins, status, nowMs } = member;
   const token = tokenOf(call.metadata);
@@ -166,7 +177,7 @@ function tokenOf(metadata: Metadata): string | undefined {
  * Returns the user named by the certificate's CN, if the operator has enabled this. Calls from the
  * gateway, the gRPC proxy or a plaintext port have no certificate.
  */
-function certifiedIdentity({ auth, logins }: AuthMember, { peer, metadata }: CalledBy): Identity {
+function certifiedIdentity({ auth, logins }: AuthMember, { peer, metadata }: Credentials): Identity {
   if (!logins.takesCertificates || metadata.has("grpcgateway-accept") || metadata.has(PROXIED_METADATA))
     return NOBODY;
   const certificate = peer.certificate();

@@ -53,7 +53,8 @@ export class Login {
     if (user.options?.noPassword) return ERRORS.noPasswordUser;
     const checkedAt = auth.revision;
     const storedHash = Buffer.from(user.password).toString("latin1");
-    const isTaken = this.passwords.check(name, password, storedHash, {
+    this.passwords.check(name, password, storedHash, {
+      address: this.call.peer.address,
       isGone: () => this.call.cancelled,
       onResponse: (isRight) => {
         if (isRight === undefined) this.reject(ERRORS.tooManyRequests, false);
@@ -61,7 +62,7 @@ export class Login {
         else this.reject(ERRORS.authFailed, true);
       },
     });
-    return isTaken ? undefined : ERRORS.tooManyRequests;
+    return undefined;
   }
 
   private reject(reason: Status, isPasswordWrong: boolean): void {
@@ -72,6 +73,7 @@ export class Login {
   private makeToken(checkedAt: number): void {
     const { member, call } = this;
     if (call.cancelled) return;
+    call.peer.gate?.open();
     const request = { name: this.request.name, password: "", simpleToken: member.logins.newLetters() };
     const isStillGood = () => member.auth.revision === checkedAt;
     member.propose(new LoginProposal(call, request, isStillGood, () => this.begin()));

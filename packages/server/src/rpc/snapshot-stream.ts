@@ -67,7 +67,7 @@ export class SnapshotStream implements SnapshotConsumer, ServerStreamListener {
     this.totalBytes = bytes;
     this.version = this.member.status.storageVersion;
     this.beganAtMs = this.member.nowMs;
-    this.member.memberLogger.snapshotBegins(bytes, this.version);
+    this.member.memberLogger.snapshotBegins(bytes, this.version, this.call);
     this.begunAtMs = this.member.metrics.clock.nowMs();
     this.readNextChunk();
   }

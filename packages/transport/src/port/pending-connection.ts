@@ -4,16 +4,19 @@
  */
 
 import type { Socket } from "node:net";
+import type { InputGate } from "./input-gate.ts";
 
 export class PendingConnection {
   /** The accepted socket, or the TLS socket on top of it. */
   socket: Socket;
+  readonly gate: InputGate;
   private readonly accepted: Socket;
   private readonly onLeft: () => void;
   private timer: NodeJS.Timeout | undefined;
 
   /** `onLeft` is called when the connection is dispatched or closed. */
-  constructor(accepted: Socket, onLeft: () => void) {
+  constructor(accepted: Socket, gate: InputGate, onLeft: () => void) {
+    this.gate = gate;
     this.accepted = accepted;
     this.socket = accepted;
     this.onLeft = onLeft;
@@ -21,10 +24,13 @@ export class PendingConnection {
     accepted.on("close", this.forget);
   }
 
-  /** Sets the time that is left from now. */
+  /** Sets the time that is left from now. A client that waits for the server gets it again. */
   setTimeout(milliseconds: number): void {
     clearTimeout(this.timer);
-    this.timer = setTimeout(this.close, milliseconds);
+    this.timer = setTimeout(
+      () => (this.gate.isWaiting ? this.setTimeout(milliseconds) : this.close()),
+      milliseconds,
+    );
   }
 
   clearTimeout(): void {
@@ -40,22 +46,23 @@ export class PendingConnection {
     socket.on("error", this.close);
   }
 
-  /** Reads until `decide` recognises the bytes, which are then taken out of the socket. */
-  readFirst<T>(decide: (bytes: Buffer) => T | undefined, then: (decision: T, bytes: Buffer) => void): void {
+  /** Reads on from `firstBytes` until `decide` recognises the bytes, and pauses the socket. */
+  readFirst<T>(
+    firstBytes: Buffer | undefined,
+    decide: (bytes: Buffer) => T | undefined,
+    then: (decision: T, bytes: Buffer) => void,
+  ): void {
     const { socket } = this;
     let seen: Buffer = Buffer.alloc(0);
-    const onReadable = (): void => {
-      const bytes: Buffer | null = socket.read();
-      if (bytes === null) return;
+    const onData = (bytes: Buffer): void => {
       seen = seen.length === 0 ? bytes : Buffer.concat([seen, bytes]);
       const decision = decide(seen);
       if (decision === undefined) return;
-      socket.off("readable", onReadable);
-      socket.off("end", this.close);
+      socket.off("data", onData).off("end", this.close).pause();
       then(decision, seen);
     };
-    socket.on("readable", onReadable);
-    socket.on("end", this.close);
+    socket.on("data", onData).on("end", this.close).resume();
+    if (firstBytes !== undefined) onData(firstBytes);
   }
 
   /** Hands the socket over. The new owner must handle its errors. */

@@ -7,11 +7,14 @@ import { join } from "node:path";
 import { afterEach, describe, it } from "node:test";
 import { createSecureContext, TLSSocket, connect as tlsConnect } from "node:tls";
 import { Worker } from "node:worker_threads";
+import { ByteBudget } from "@etcd-ts/base";
 import { PREFACE } from "./http2-preface.ts";
-import { ACCEPTED_AT_ONCE } from "./limits.ts";
+import type { InputGate } from "./input-gate.ts";
+import { ACCEPTED_AT_ONCE, HANDSHAKE_TIME } from "./limits.ts";
 import { type ListenAddress, ListeningSocket } from "./listening-socket.ts";
 import {
   ConnectionCount,
+  type ConnectionHandler,
   type PortHandlers,
   PortListener,
   type PortOptions,
@@ -35,6 +38,12 @@ const REPORTING_HANDLERS: PortHandlers = {
   onHttp1: (socket, bytes) => respond(socket, `http1 ${bytes?.toString("latin1")}`),
 };
 
+/** Responds when the connection takes only one descriptor. */
+const authenticate: ConnectionHandler = (socket, _, gate) => {
+  gate.reader.once("close", () => socket.on("error", () => {}).write("served"));
+  gate.open();
+};
+
 function respond(socket: Socket, text: string): void {
   socket.on("error", () => {});
   socket.resume();
@@ -50,7 +59,7 @@ const handshakes: TlsHandshakes = {
       ALPNProtocols: ["h2", "http/1.1"],
     });
     socket.once("secure", () => then(socket));
-    socket.on("error", () => {});
+    return socket.on("error", () => {});
   },
   onPlainText: (socket) => void socket.write("TLS, please"),
 };
@@ -77,7 +86,9 @@ async function serve(options: Partial<PortOptions> = {}, host = "127.0.0.1") {
       plain: REPORTING_HANDLERS,
       tls: undefined,
       count,
-      connectionsMax: 100,
+      connectionsMax: 1000,
+      budget: new ByteBudget(2 ** 30),
+      precedence: "client",
       ...options,
     });
     closers.push(() => listener.close());
@@ -143,8 +154,8 @@ describe("protocol detection on a port", () => {
       ...handshakes,
       begin(accepted) {
         const options = { isServer: true, key, cert, requestCert: true, rejectUnauthorized: true };
-        new TLSSocket(accepted, options).on("error", () => {});
         process.nextTick(() => Atomics.wait(answered, 0, 0, 60_000)); // after the first flight
+        return new TLSSocket(accepted, options).on("error", () => {});
       },
     };
     const { port, begin } = await serve({ tls: { ...REPORTING_HANDLERS, handshakes: preempted } });
@@ -219,10 +230,9 @@ it("a burst of connections is accepted over several turns", async () => {
 
 it("a port at its connection limit accepts nothing until a connection closes", async () => {
   const held: Socket[] = [];
-  const onHttp2 = (socket: Socket) => {
-    socket.on("error", () => {});
+  const onHttp2: ConnectionHandler = (socket, bytes, gate) => {
     held.push(socket);
-    socket.write("served");
+    authenticate(socket, bytes, gate);
   };
   const { port, count, begin } = await serve({ plain: { onHttp2 }, connectionsMax: 2 });
   begin();
@@ -246,8 +256,7 @@ it("a port at its connection limit accepts nothing until a connection closes", a
 
 it("a port with a higher connection limit is served when others are full", async () => {
   const count = new ConnectionCount();
-  const onHttp2 = (socket: Socket) => void socket.on("error", () => {}).write("served");
-  const options = { plain: { onHttp2 }, count };
+  const options = { plain: { onHttp2: authenticate }, count };
   const clients = await serve({ ...options, connectionsMax: 1 });
   const metrics = await serve({ ...options, connectionsMax: 2 });
   clients.begin();
@@ -257,17 +266,45 @@ it("a port with a higher connection limit is served when others are full", async
   assert.equal(count.open, 2);
 });
 
+it("anonymous connections that take all descriptors make room for new ones, the oldest first", async () => {
+  const { port, begin } = await serve({ connectionsMax: 60 });
+  begin();
+  const silent: Socket[] = [];
+  for (let i = 0; i < 40; i++) {
+    silent.push(client(port).resume());
+    await once(silent[i]!, "connect");
+  }
+  assert.equal(await probe(port, PREFACE), "http2 24");
+  assert.deepEqual([silent[0]!.destroyed, silent[39]!.destroyed], [true, false]);
+});
+
+it("the handshake timeout does not end a connection whose input waits for its turn", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const busy: TlsHandshakes = {
+    ...handshakes,
+    begin(accepted, then, onHandshake, gate) {
+      (gate as InputGate).later(() => {});
+      process.nextTick(() => t.mock.timers.tick(HANDSHAKE_TIME.value));
+      return handshakes.begin(accepted, then, onHandshake, gate);
+    },
+  };
+  const { port, begin } = await serve({ plain: undefined, tls: { ...REPORTING_HANDLERS, handshakes: busy } });
+  begin();
+  const socket = tlsConnect({ ca: cert, servername: "localhost", port, ALPNProtocols: ["h2"] });
+  assert.equal(await received(socket), "http2 undefined");
+});
+
 it("the handshake timeout does not cover the checks after the handshake", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const slow: TlsHandshakes = {
     ...handshakes,
-    begin(accepted, then, onHandshake) {
+    begin(accepted, then, onHandshake, wire) {
       const check = (secured: TLSSocket) => {
         onHandshake();
         t.mock.timers.tick(60_000);
         then(secured);
       };
-      handshakes.begin(accepted, check, () => {});
+      return handshakes.begin(accepted, check, () => {}, wire);
     },
   };
   const { port, begin } = await serve({ plain: undefined, tls: { ...REPORTING_HANDLERS, handshakes: slow } });
@@ -299,6 +336,8 @@ describe("a socket file", () => {
       tls: undefined,
       count: new ConnectionCount(),
       connectionsMax: 10,
+      budget: new ByteBudget(2 ** 30),
+      precedence: "client",
     });
     const socketToIt = connect(path);
     socketToIt.write(PREFACE);

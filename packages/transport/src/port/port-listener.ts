@@ -7,17 +7,21 @@
  *                     └────> first bytes: the preface, or a request line
  *
  * Until then a connection is pending. Its handler receives it paused, without listeners, and with
- * the bytes that were read from it.
+ * the bytes that were read from it. Its input passes an `InputGate` until the client has shown a
+ * trusted certificate, or until the handler opens the gate.
  */
 
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
+import type { ByteBudget, Precedence } from "@etcd-ts/base";
+import { GateQueue } from "./gate-queue.ts";
 import { PREFACE } from "./http2-preface.ts";
-import { HANDSHAKE_TIME } from "./limits.ts";
+import { type GateOptions, InputGate } from "./input-gate.ts";
+import { ANONYMOUS_CONNECTIONS, HANDSHAKE_TIME } from "./limits.ts";
 import type { ListeningSocket } from "./listening-socket.ts";
 import { PendingConnection } from "./pending-connection.ts";
 
-export type ConnectionHandler = (socket: Socket, firstBytes: Buffer | undefined) => void;
+export type ConnectionHandler = (socket: Socket, firstBytes: Buffer | undefined, gate: InputGate) => void;
 
 /** Receives connections, by protocol. If there is only one handler, it gets all of them. */
 export interface PortHandlers {
@@ -29,8 +33,14 @@ export interface TlsHandshakes {
   /**
    * Starts TLS on `socket`. If the connection is rejected it is closed, and `then` is not called.
    * `onHandshake` ends the handshake timeout, which must not cover checks that wait for DNS.
+   * `wire` counts the encrypted input. Returns the TLS socket.
    */
-  begin(socket: Socket, then: (secured: TLSSocket) => void, onHandshake: () => void): void;
+  begin(
+    socket: Socket,
+    then: (secured: TLSSocket) => void,
+    onHandshake: () => void,
+    wire: Pick<Socket, "bytesRead">,
+  ): TLSSocket;
   /** The client did not begin with a TLS handshake. */
   onPlainText(socket: Socket): void;
 }
@@ -42,20 +52,27 @@ export interface PortOptions {
   readonly count: ConnectionCount;
   /** The limit of this port on that count. */
   readonly connectionsMax: number;
+  readonly budget: ByteBudget;
+  /** The precedence of connections that have authenticated. */
+  readonly precedence: Precedence;
 }
 
 const TLS_HANDSHAKE_RECORD = 0x16;
+/** Fewer anonymous connections are not evicted, or none could take the last descriptors. */
+const ANONYMOUS_SPARED = 16;
 
 export class PortListener implements CountedPort {
   readonly connectionsMax: number;
   private readonly listening: ListeningSocket;
   private readonly options: PortOptions;
+  private readonly gates: GateOptions;
   private readonly pending = new Set<PendingConnection>();
 
   /** `listening` must not have accepted anything yet. */
   constructor(listening: ListeningSocket, options: PortOptions) {
     this.listening = listening;
     this.options = options;
+    this.gates = { ...options, queue: new GateQueue() };
     this.connectionsMax = options.connectionsMax;
     options.count.add(this);
   }
@@ -80,15 +97,30 @@ export class PortListener implements CountedPort {
   // ---- pending connections ----------------------------------------------------------------------
 
   private greet(socket: Socket): void {
-    const { count, plain, tls } = this.options;
-    socket.once("close", () => count.onClosed());
-    count.onOpened();
-    const connection: PendingConnection = new PendingConnection(socket, () =>
+    const { count, budget, plain, tls } = this.options;
+    const gate = this.maybeGate(socket);
+    if (gate === undefined) return void socket.destroy();
+    count.track(socket);
+    count.track(gate.reader);
+    const anonymousMax = count.isFull ? ANONYMOUS_SPARED : ANONYMOUS_CONNECTIONS.value;
+    if (budget.anonymous.size > anonymousMax) budget.evictSomeAnonymous();
+    if (socket.destroyed) return;
+    const connection: PendingConnection = new PendingConnection(socket, gate, () =>
       this.pending.delete(connection),
     );
     this.pending.add(connection);
     if (tls === undefined) sort(connection, plain!);
     else this.findTls(connection);
+  }
+
+  /** Undefined if there is no file descriptor for it. */
+  private maybeGate(socket: Socket): InputGate | undefined {
+    try {
+      return new InputGate(socket, this.gates);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "EMFILE") throw error;
+      return undefined;
+    }
   }
 
   /** The first byte indicates whether a TLS handshake follows. */
@@ -98,11 +130,11 @@ export class PortListener implements CountedPort {
     const { socket } = connection;
     if (plain === undefined) connection.setTimeout(HANDSHAKE_TIME.value);
     connection.readFirst(
+      undefined,
       ([first]) => first,
       (first, bytes) => {
-        socket.unshift(bytes);
-        if (first === TLS_HANDSHAKE_RECORD) this.beginHandshake(connection);
-        else if (plain !== undefined) sort(connection, plain);
+        if (first === TLS_HANDSHAKE_RECORD) this.beginHandshake(connection, bytes);
+        else if (plain !== undefined) sort(connection, plain, bytes);
         else {
           tls.handshakes.onPlainText(socket);
           connection.close();
@@ -111,32 +143,32 @@ export class PortListener implements CountedPort {
     );
   }
 
-  /**
-   * Must not be deferred to an immediate. Node completes the first flight's write in the next check
-   * phase, and drops the alert for a client whose answer is read before that.
-   */
-  private beginHandshake(connection: PendingConnection): void {
-    if (connection.socket.destroyed) return;
+  private beginHandshake(connection: PendingConnection, firstBytes: Buffer): void {
+    const { socket, gate } = connection;
     const tls = this.options.tls!;
     connection.setTimeout(HANDSHAKE_TIME.value);
     const onSecure = (secured: TLSSocket): void => {
       connection.secure(secured);
+      if (secured.authorized) gate.open();
       sort(connection, tls);
     };
-    tls.handshakes.begin(connection.socket, onSecure, () => connection.clearTimeout());
+    const secured = tls.handshakes.begin(socket, onSecure, () => connection.clearTimeout(), gate);
+    gate.beginHandshake(secured, firstBytes);
   }
 }
 
 /** Dispatches by what ALPN agreed on, or by the first bytes. */
-function sort(connection: PendingConnection, { onHttp2, onHttp1 }: PortHandlers): void {
-  if (onHttp2 === undefined) return onHttp1!(connection.release(), undefined);
-  if (onHttp1 === undefined) return onHttp2(connection.release(), undefined);
+function sort(connection: PendingConnection, { onHttp2, onHttp1 }: PortHandlers, firstBytes?: Buffer): void {
+  const dispatch = (handler: ConnectionHandler, bytes = firstBytes) =>
+    handler(connection.release(), bytes, connection.gate);
+  if (onHttp2 === undefined) return dispatch(onHttp1!);
+  if (onHttp1 === undefined) return dispatch(onHttp2);
   const { alpnProtocol } = connection.socket as Partial<TLSSocket>;
-  if (alpnProtocol === "h2") return onHttp2(connection.release(), undefined);
-  if (alpnProtocol === "http/1.1") return onHttp1(connection.release(), undefined);
-  connection.readFirst(protocolOf, (protocol, bytes) => {
-    if (protocol === "http2") onHttp2(connection.release(), bytes);
-    else if (protocol === "http1") onHttp1(connection.release(), bytes);
+  if (alpnProtocol === "h2") return dispatch(onHttp2);
+  if (alpnProtocol === "http/1.1") return dispatch(onHttp1);
+  connection.readFirst(firstBytes, protocolOf, (protocol, bytes) => {
+    if (protocol === "http2") dispatch(onHttp2, bytes);
+    else if (protocol === "http1") dispatch(onHttp1, bytes);
     else connection.close();
   });
 }
@@ -173,7 +205,7 @@ export interface CountedPort {
 }
 
 /**
- * Counts the open connections of all ports of the process, since each takes a file descriptor.
+ * Counts the open sockets of all ports of the process, since each takes a file descriptor.
  * Every port has its own limit on that count. At its limit a port pauses until a connection closes,
  * so a port with a higher limit is served when others are full.
  */
@@ -192,7 +224,14 @@ export class ConnectionCount {
     this.paused.delete(port);
   }
 
-  onOpened(): void {
+  /** Whether a port is at its limit. */
+  get isFull(): boolean {
+    return this.paused.size > 0;
+  }
+
+  /** Counts `socket` until it closes. */
+  track(socket: Socket): void {
+    socket.once("close", () => this.onClosed());
     this.open++;
     for (const port of this.accepting) {
       if (this.open < port.connectionsMax) continue;
@@ -202,9 +241,9 @@ export class ConnectionCount {
     }
   }
 
-  onClosed(): void {
+  private onClosed(): void {
     this.open--;
-    if (this.paused.size > 0) this.resumePorts();
+    if (this.isFull) this.resumePorts();
   }
 
   private resumePorts(): void {

@@ -8,14 +8,14 @@
 
 import type { Socket } from "node:net";
 import { type PeerCertificate, TLSSocket } from "node:tls";
-import { HERE, type LogFields, type Logger, remoteAddressOf, systemReason } from "@etcd-ts/base";
+import { HERE, hostOf, type LogFields, type Logger, remoteAddressOf, systemReason } from "@etcd-ts/base";
 import { Alert, alertSender } from "./alert.ts";
 import { checkClientChain } from "./client-chain.ts";
 import { EXPIRED, NO_CERTIFICATE, NOT_TLS, tlsErrorText, UNKNOWN_AUTHORITY } from "./error-text.ts";
 import type { ServerContext, ServerIdentity } from "./identity.ts";
 import { alternativeNames, checkAllowedNames } from "./names.ts";
 import { checkPeerAddress, SYSTEM_NAMES } from "./peer-address.ts";
-import { RecordOverhead } from "./record-overhead.ts";
+import { RecordOverhead, type Wire } from "./record-overhead.ts";
 
 export interface TlsAcceptorOptions {
   readonly identity: ServerIdentity;
@@ -49,9 +49,15 @@ export class TlsAcceptor {
 
   /**
    * Calls `onSecure` if the client is accepted, and closes the socket otherwise. `onHandshake` is
-   * called earlier, when the client has done its part; DNS lookups may follow.
+   * called earlier, when the client has done its part; DNS lookups may follow. `wire` counts the
+   * encrypted input.
    */
-  begin(accepted: Socket, onSecure: (socket: TLSSocket) => void, onHandshake?: () => void): void {
+  begin(
+    accepted: Socket,
+    onSecure: (socket: TLSSocket) => void,
+    onHandshake?: () => void,
+    wire: Wire = accepted,
+  ): TLSSocket {
     const { identity, protocols } = this.options;
     const address = remoteAddressOf(accepted);
     const context = identity.context();
@@ -81,7 +87,7 @@ export class TlsAcceptor {
       onHandshake?.();
       // Outside a `tls.Server`, Node reports a corrupt record only by this event.
       socket.on("_tlsError", () => socket.destroy());
-      this.overhead.watch(socket, accepted);
+      this.overhead.watch(socket, wire);
       if (!required) return finish();
       const onFailure = (error: unknown) => reject({ error: systemReason(error) });
       try {
@@ -100,6 +106,7 @@ export class TlsAcceptor {
         onFailure(error);
       }
     });
+    return socket;
   }
 
   /** Logs that a client did not begin with a TLS handshake. */
@@ -127,7 +134,7 @@ export class TlsAcceptor {
     const message = `rejected connection on ${endpoint} endpoint`;
     const serverName = ("servername" in socket && socket.servername) || "";
     const fields = { "remote-addr": address, "server-name": serverName, ...rejection };
-    const key = `${address.replace(/:\d+$/, "")} ${rejection.error}`;
+    const key = `${hostOf(address)} ${rejection.error}`;
     if (rejection.error === "EOF" || this.isRepeat(key)) logger.debug(HERE, message, fields);
     else logger.warn(HERE, message, fields);
   }

@@ -23,9 +23,12 @@ export const TLS_OVERHEAD: Limit = {
   whenFull: "the connection is closed",
 };
 
+/** Counts the encrypted input of a connection. */
+export type Wire = Pick<Socket, "bytesRead">;
+
 /** The bytes of one connection, encrypted and decrypted, at the last check. */
 interface Counted {
-  readonly wire: Socket;
+  readonly wire: Wire;
   wireBytes: number;
   dataBytes: number;
   debtBytes: number;
@@ -40,8 +43,8 @@ export class RecordOverhead {
     this.onExceeded = onExceeded;
   }
 
-  /** Watches a connection from the end of its handshake on. `wire` has its encrypted bytes. */
-  watch(secured: TLSSocket, wire: Socket): void {
+  /** Watches a connection from the end of its handshake on. */
+  watch(secured: TLSSocket, wire: Wire): void {
     this.connections.set(secured, {
       wire,
       wireBytes: wire.bytesRead,

@@ -60,13 +60,17 @@ test("a stall is attributed to the activity that took most of it", () => {
   assert.equal(new Loop().work(PUT, 150).end(100), "garbage-collection");
 });
 
-test("a burst of short calls is attributed to its client, and a crowd to none", () => {
-  const [burst, crowd] = [new Loop(), new Loop()];
+test("a burst of short calls is attributed to its client or host, and a crowd to none", () => {
+  const [burst, host, crowd] = [new Loop(), new Loop(), new Loop()];
   for (let i = 0; i < 100; i++) {
     burst.work(PUT, 1).work(call("a:1", "Txn"), 2).work(RANGE, 0.1);
-    crowd.work(call(`c:${i}`, "Put"), 2);
+    host.work(call(`c:${i}`, "TLS handshake"), 2);
+    crowd.work(call(`c${i}:1`, "Put"), 2);
   }
-  assert.deepEqual([burst.end(), crowd.end()], ["request Txn a:1", "request"]);
+  assert.deepEqual(
+    [burst.end(), host.end(), crowd.end()],
+    ["request Txn a:1", "request TLS handshake c", "request"],
+  );
 });
 
 test("a client is not blamed for a pause, for CPU starvation or for a collection during its call", () => {

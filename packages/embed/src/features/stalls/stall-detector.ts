@@ -6,7 +6,7 @@
  * named only if the rest is at least half of the turn's work.
  */
 
-import { type Activity, REPLICATED_PEER } from "@etcd-ts/base";
+import { type Activity, hostOf, REPLICATED_PEER } from "@etcd-ts/base";
 
 export const STALL_CAUSES = [
   "request",
@@ -41,9 +41,11 @@ export interface LongTurn {
 export interface Attribution {
   readonly cause: StallCause;
   readonly method?: string | undefined;
-  /** The client's address. Missing if no single client is certain. */
+  /** The client's address, without a port for many connections. Missing if no host is certain. */
   readonly remote?: string;
 }
+
+type Times = Map<string, Map<string, number>>;
 
 /** The CPU time is read after this share of the limit was spent working. */
 const CPU_READING_SHARE = 0.1;
@@ -62,7 +64,7 @@ export class StallDetector {
   private switchedAtMs: number;
   /** When recording begins. Undefined until the first activity of the turn. */
   private recordsFromMs: number | undefined;
-  private times: Map<string, Map<string, number>> | undefined;
+  private times: Times | undefined;
   private cpuReadingMs: number;
   private busySinceReadingMs = 0;
 
@@ -82,11 +84,8 @@ export class StallDetector {
     this.switchedAtMs = nowMs;
     this.recordsFromMs ??= nowMs + UNRECORDED_SHARE * this.limitMs;
     if (ended === undefined || nowMs < this.recordsFromMs) return;
-    const { path = "", peer } = ended;
-    const address = peer?.address ?? "";
     this.times ??= new Map();
-    const byPath = this.times.get(address) ?? new Map<string, number>();
-    this.times.set(address, byPath.set(path, (byPath.get(path) ?? 0) + tookMs));
+    addTime(this.times, ended.peer?.address ?? "", ended.path ?? "", tookMs);
   }
 
   /**
@@ -121,17 +120,32 @@ export class StallDetector {
     if (collectionMs >= tookMs / 2) return { cause: "garbage-collection" };
     const workMs = cpuMs * (1 - collectionMs / tookMs);
     const explains = (ms: number) => ms >= tookMs - workMs / 2;
-    let requestsMs = 0;
-    for (const [address, byPath] of times) {
-      const ms = [...byPath.values()].reduce((sum, part) => sum + part);
+    for (const [address, byPath] of [...times, ...mergedByHost(times)]) {
+      if (!explains(totalMs(byPath))) continue;
       const cause = causeOf(address);
-      if (cause === "request") requestsMs += ms;
-      if (!explains(ms)) continue;
       const [path] = [...byPath].reduce((a, b) => (b[1] > a[1] ? b : a));
       return { cause, method: path || undefined, ...(cause === "request" && { remote: address }) };
     }
+    let requestsMs = 0;
+    for (const [address, byPath] of times) if (causeOf(address) === "request") requestsMs += totalMs(byPath);
     return { cause: explains(requestsMs) ? "request" : "unknown" };
   }
+}
+
+function mergedByHost(times: LongTurn["times"]): Times {
+  const merged: Times = new Map();
+  for (const [address, byPath] of times)
+    for (const [path, ms] of byPath) addTime(merged, hostOf(address), path, ms);
+  return merged;
+}
+
+function addTime(times: Times, address: string, path: string, ms: number): void {
+  const byPath = times.get(address) ?? new Map<string, number>();
+  times.set(address, byPath.set(path, (byPath.get(path) ?? 0) + ms));
+}
+
+function totalMs(byPath: ReadonlyMap<string, number>): number {
+  return [...byPath.values()].reduce((sum, part) => sum + part);
 }
 
 function causeOf(address: string): StallCause {

@@ -1,0 +1,95 @@
+/**
+ * Shares a slice of each turn among the steps of anonymous connections. Ports take turns, and
+ * within a port the addresses. Connections that have just begun go first, so that a crowd finishes
+ * each handshake before it starts thousands more.
+ *
+ * Steps run only in the check phase. Node completes a TLS write at the beginning of the next one,
+ * and would drop the alert for a client whose answer is processed before that.
+ */
+
+import { type Clock, FairQueue, SliceScheduler, TimeSlice, threadCpuMs } from "@etcd-ts/base";
+import { ANONYMOUS_TIME } from "./limits.ts";
+
+// Captured on import, so that the fake timers of one test do not stop the ports of the next.
+const { setTimeout } = globalThis;
+
+/**
+ * A step cannot be interrupted, so its excess is made up for by turns without steps. From this
+ * excess on, which no honest handshake has, they also last long enough for others to be served.
+ */
+const PAUSE_FROM_MS = 50;
+/** Steps without priority get at least one of this many. */
+const STEPS_PER_ROUND = 8;
+
+/** The time of all ports. */
+export class GateScheduler {
+  readonly slice: TimeSlice;
+  private readonly ports: SliceScheduler<GateQueue>;
+  private isScheduled = false;
+
+  constructor(clock: Pick<Clock, "nowMs">) {
+    this.slice = new TimeSlice(clock, ANONYMOUS_TIME.value);
+    this.ports = new SliceScheduler(
+      this.slice,
+      (port) => port.runStep(),
+      () => this.schedule(),
+    );
+  }
+
+  add(port: GateQueue): void {
+    this.ports.add(port);
+    this.schedule();
+  }
+
+  private schedule(): void {
+    if (this.isScheduled) return;
+    this.isScheduled = true;
+    setImmediate(this.runTurn);
+  }
+
+  private readonly runTurn = (): void => {
+    const { slice } = this;
+    slice.carryOver();
+    if (slice.usedMs >= PAUSE_FROM_MS) setTimeout(() => setImmediate(this.runTurn), ANONYMOUS_TIME.value);
+    else if (slice.isSpent) setImmediate(this.runTurn);
+    else {
+      this.isScheduled = false;
+      this.ports.run(Number.POSITIVE_INFINITY);
+    }
+  };
+}
+
+/** Counts CPU time, so that new clients do not pay for a throttled or paused process. */
+const SCHEDULER_OF_THREAD = new GateScheduler({ nowMs: threadCpuMs });
+
+/** The waiting steps of one port. */
+export class GateQueue {
+  private readonly scheduler: GateScheduler;
+  private readonly first = new FairQueue<string, () => void>();
+  private readonly others = new FairQueue<string, () => void>();
+  private stepCount = 0;
+
+  constructor(scheduler = SCHEDULER_OF_THREAD) {
+    this.scheduler = scheduler;
+  }
+
+  add(host: string, step: () => void, hasPriority: boolean): void {
+    (hasPriority ? this.first : this.others).push(host, step);
+    this.scheduler.add(this);
+  }
+
+  /** Runs `work` at once, and counts its time. */
+  time<Result>(work: () => Result): Result {
+    return this.scheduler.slice.time(work);
+  }
+
+  /** Called by the scheduler. */
+  runStep(): void {
+    const { first, others } = this;
+    this.stepCount++;
+    const takesOther = others.length > 0 && (first.length === 0 || this.stepCount % STEPS_PER_ROUND === 0);
+    const step = (takesOther ? others : first).take();
+    if (first.length + others.length > 0) this.scheduler.add(this);
+    this.time(step);
+  }
+}
