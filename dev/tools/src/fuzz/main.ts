@@ -7,14 +7,18 @@
  * searches for the requests that hold the event loop longest, and that take the most memory per
  * byte. Fails if a turn takes more than 100 ms of CPU time. `--program` measures another build, and
  * `--input` replays a saved case. Needs Linux.
+ *
+ * `npm run fuzz -- --cost --connections N [PATTERN] [--program ETCD]`: measures N connections at
+ * once in each stage on each port, or in those whose names match.
  */
 
 import { readFileSync } from "node:fs";
-import { relative } from "node:path";
-import { ROOT } from "@etcd-ts/harness";
+import { relative, resolve } from "node:path";
+import { ours, ROOT } from "@etcd-ts/harness";
 import { build } from "../build/bundle.ts";
 import { fail, log, readFlags } from "../command.ts";
 import { keepInput, readCorpus } from "./corpus.ts";
+import { measureCrowds } from "./cost/crowds.ts";
 import { searchCost } from "./cost/main.ts";
 import { fuzz } from "./fuzz.ts";
 import { findTargets, prepareTarget } from "./targets.ts";
@@ -27,19 +31,26 @@ const { values, positionals } = readFlags({
     seed: { type: "string", default: "1" },
     input: { type: "string" },
     cost: { type: "boolean" },
+    connections: { type: "string" },
     program: { type: "string" },
   },
 });
 if (values.cost) {
-  if (positionals.length > 0) fail("--cost takes no target");
+  if (positionals.length > 0 && values.connections === undefined) fail("--cost takes no target");
   if (process.platform !== "linux") fail("--cost needs Linux");
   const { program, input } = values;
   if (program === undefined) await build(log);
+  if (values.connections !== undefined) {
+    const names = new RegExp(positionals.join("|"));
+    process.exit(
+      (await measureCrowds(resolve(program ?? ours("etcd")), numberOf("connections", 0), names)) ? 0 : 1,
+    );
+  }
   const runs = numberOf("runs", Infinity);
   const minutes = numberOf("minutes", runs === Infinity ? 3 : Infinity);
   process.exit((await searchCost({ seed: numberOf("seed", 1), runs, minutes, program, input })) ? 0 : 1);
 }
-if (values.program !== undefined) fail("--program needs --cost");
+if ((values.program ?? values.connections) !== undefined) fail("--program and --connections need --cost");
 const targets = findTargets();
 const names = positionals.includes("all") ? [...targets.keys()] : positionals;
 const unknown = names.filter((name) => !targets.has(name));
