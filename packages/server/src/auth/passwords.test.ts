@@ -80,6 +80,15 @@ test("checks run on all threads, and a verified password still waits for a free 
   assert.deepEqual(results, [true, false, true]);
 });
 
+test("equal checks on several threads are computed once, and keep the others waiting", () => {
+  const { work, results, login } = loginsOfAnn();
+  work.concurrency = 2;
+  for (const password of ["x", "x", "y"]) login(password);
+  assert.equal(work.responses.length, 1);
+  work.respondToAll();
+  assert.deepEqual(results, [true, true]);
+});
+
 test("a wrong credential is checked each time", () => {
   const { work, passwords } = newPasswords();
   for (const _ of [1, 2]) {

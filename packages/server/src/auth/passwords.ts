@@ -66,6 +66,8 @@ export class Passwords {
   private readonly queues = new Map<string, FairQueue<string, Task>>();
   /** By user: a digest of the stored hash and the password that matched it in the current burst. */
   private readonly verified = new Map<string, string>();
+  /** By digest. Equal checks share one computation, but each counts as a busy thread. */
+  private readonly running = new Map<string, ((isCorrect: boolean | undefined) => void)[]>();
   private inFlight = 0;
   private arrivalsUntilSweep = 0;
 
@@ -85,7 +87,14 @@ export class Passwords {
         if (isCorrect) this.verified.set(user, digest);
         onResponse(isCorrect);
       });
-      this.work.check(significant, storedHash, onChecked);
+      const running = this.running.get(digest);
+      if (running !== undefined) return void running.push(onChecked);
+      const waiting = [onChecked];
+      this.running.set(digest, waiting);
+      this.work.check(significant, storedHash, (isCorrect) => {
+        this.running.delete(digest);
+        for (const then of waiting) then(isCorrect);
+      });
     };
     this.enqueue(user, { caller, run });
   }
