@@ -18,6 +18,7 @@ import {
   INDEX_SHAPE,
   type LastCheckpoint,
   type ReadCheckpoint,
+  removeCheckpoint,
 } from "@etcd-ts/mvcc";
 import type { CheckpointPort, MemberEvent, RestoredState, WhenCommitted } from "@etcd-ts/server";
 import { type CommittedRoot, DatabaseError, type DataDirectory, DiskError } from "@etcd-ts/storage";
@@ -130,10 +131,11 @@ export function readSimulatedCheckpoint(
     const { head } = reading;
     // This bug also skips the comparison of the last records.
     Object.assign(reading, { end: { fromMain: head.revision + 1, fromMinor: 0, count: 0, crc: 0 } });
-    return reading.complete(disk, { ...demand, ...head });
+    return reading.complete(disk, { ...demand, ...head, writerId: head.memberId });
   } catch (error) {
     // Reading all records finds a damaged record too, and then rejects the start.
     if (!DISCARDS.has((error as Error).name)) throw error;
+    removeCheckpoint(disk, path);
     return undefined;
   }
 }

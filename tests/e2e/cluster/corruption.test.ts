@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
+import { copyFileSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import {
@@ -17,7 +17,7 @@ import {
   upstream,
   withoutUpstream,
 } from "@etcd-ts/harness";
-import { changeUnnoticed } from "../../fixtures/database-damage.ts";
+import { changeUnnoticed, databaseOf } from "../../fixtures/database-damage.ts";
 import { call, compact, makeLeader, post, put } from "../../fixtures/retrying-calls.ts";
 
 const INITIAL = ["--feature-gates=InitialCorruptCheck=true"];
@@ -205,4 +205,24 @@ test("a received snapshot and a restart of all members raise no alarm", async (t
   await cluster.start();
   for (const { log } of cluster.members) assert.match(log, PASSED);
   assert.deepEqual(await alarmsOf(m1), []);
+});
+
+test("the index checkpoint of a corrupt database is not used with another member's copy", async (t) => {
+  const cluster = await Cluster.startIn(t, 2, { program: ours("etcd") });
+  const [m1, m2] = cluster.members as [Member, Member];
+  const checkpoint = join(m1.dataDir, "member", "index-checkpoint");
+  await put(m1, "victim-A", VALUE);
+  await catchUp(cluster.members);
+  await m1.stop();
+  changeUnnoticed(m1, "victim-A", "victim-C");
+  await m1.start();
+  await call(m1, "maintenance/defragment"); // adds checksums, which cover the change
+  await fill(m1, 10_000);
+  await catchUp(cluster.members);
+  for (const member of cluster.members) await member.stop();
+  assert.ok(existsSync(checkpoint));
+  copyFileSync(databaseOf(m2), databaseOf(m1));
+  await Promise.all(cluster.members.map((member) => member.start()));
+  assert.equal((await call(m1, "kv/range", { key: btoa("victim-A") })).kvs?.length, 1);
+  assert.match(m1.log, /ignored the index checkpoint/);
 });

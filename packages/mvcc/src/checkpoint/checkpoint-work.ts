@@ -49,6 +49,8 @@ export interface CommittedDatabase {
 export interface CheckpointRequirements extends CheckpointIdentity {
   readonly database: CommittedDatabase;
   readonly consistentIndex: number;
+  /** The member that made the database's last commit. */
+  readonly writerId: bigint;
 }
 
 /** Writes a checkpoint under a temporary name, so readers only ever see a complete one. */
@@ -208,6 +210,9 @@ export class CheckpointReading {
     const { head } = this;
     if (head.clusterId !== demand.clusterId || head.memberId !== demand.memberId)
       throw new CheckpointDiscarded("it is another member's");
+    // A replacement can have the same last records, and differ in the corrupt one that it replaces.
+    if (head.memberId !== demand.writerId)
+      throw new CheckpointDiscarded("the database was last written by another member or program");
     if (head.finishedMark !== demand.finishedMark || head.scheduledMark !== demand.scheduledMark)
       throw new CheckpointDiscarded("the database has been compacted since");
     if (head.consistentIndex > demand.consistentIndex)

@@ -117,6 +117,7 @@ test("a checkpoint of another member, another compaction or a later database is 
   for (const change of [
     { clusterId: 1n },
     { memberId: 1n },
+    { writerId: 0n },
     { finishedMark: 1e6 },
     { scheduledMark: 1e6 },
     { consistentIndex: 5 },

@@ -189,6 +189,7 @@ export function readCheckpoint(
       finishedMark: mark("finishedCompactRev", -1),
       scheduledMark: mark("scheduledCompactRev", 0),
       consistentIndex: opened.consistentIndex,
+      writerId: IDENTITY.memberId,
       database: { path: DATABASE, pageBytes: opened.pageBytes, root: opened },
       ...change,
     });

@@ -43,6 +43,7 @@ function database(consistentIndex: number, term: number, kvs: Records): OpenedDa
     size: 0,
     sizeInUse: 0,
     pageBytes: 4096,
+    writerId: 0n,
     created: false,
     missingBuckets: [],
     small,

@@ -88,6 +88,7 @@ export class StateRestore {
     this.electionTicks = electionTicksOf(settings);
     this.backend = new PagedBackend(opened, {
       cacheBytesMax: settings.pageCacheBytesMax,
+      writerId: owner.memberId,
       ...(fetchIds === undefined ? {} : { fetchIds }),
     });
     this.membership = new Membership(this.backend);
@@ -123,6 +124,7 @@ export class StateRestore {
       finishedMark: finished,
       scheduledMark: scheduled,
       consistentIndex: opened.consistentIndex,
+      writerId: opened.writerId,
       database: { path: databasePath, pageBytes: opened.pageBytes, root: rootOf(opened) },
     };
   }

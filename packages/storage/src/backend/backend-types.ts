@@ -239,6 +239,8 @@ export interface CommitBatch {
   readonly oldestReader: number;
   /** The file that the loop reads. In any other file nothing may be overwritten. */
   readonly file: number;
+  /** The member whose commit this is. */
+  readonly writerId?: bigint | undefined;
 }
 
 /** A defragmented file, with the state of the last reported commit. */

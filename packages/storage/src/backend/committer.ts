@@ -67,6 +67,8 @@ export interface SmallEntry {
 export interface OpenedDatabase extends BackendStart {
   readonly path: string;
   readonly pageBytes: number;
+  /** The member that made the last commit. 0: unknown, such as upstream or a tool. */
+  readonly writerId: bigint;
   /** The file was created just now. */
   readonly created: boolean;
   /**
@@ -146,7 +148,7 @@ export class Committer {
     const ofLoop = batch.file === this.fileNumber ? batch.oldestReader : 0;
     const oldestReader = Math.min(ofLoop, this.defragmentation?.oldestReader ?? Infinity);
     // failpoint: beforeCommit
-    const { times, ...commit } = database.commit({ oldestReader });
+    const { times, ...commit } = database.commit({ oldestReader, writerId: batch.writerId });
     // failpoint: afterCommit
     const report = {
       id: batch.id,
@@ -296,13 +298,25 @@ function defragmentedAtStart(
 }
 
 function describe({ database, file }: CurrentFile, created: boolean, number: number): OpenedDatabase {
-  const { size, sizeInUse, pageBytes } = database;
+  const { size, sizeInUse, pageBytes, writerId } = database;
   const { path } = file.file;
   const root = rootOf(database, number);
   const { small, missingBuckets } = readSmallBuckets(new TreeWalk(file, root));
   const consistentIndex = metaNumber(path, small, "consistent_index");
   const term = metaNumber(path, small, "term");
-  return { ...root, path, size, sizeInUse, pageBytes, created, small, missingBuckets, consistentIndex, term };
+  return {
+    ...root,
+    path,
+    size,
+    sizeInUse,
+    pageBytes,
+    writerId,
+    created,
+    small,
+    missingBuckets,
+    consistentIndex,
+    term,
+  };
 }
 
 function readSmallBuckets(walk: TreeWalk): { small: SmallEntry[]; missingBuckets: BucketName[] } {

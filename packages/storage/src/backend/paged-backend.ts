@@ -35,6 +35,8 @@ export interface BackendOptions {
   readonly cacheBytesMax: number;
   /** From the backend that this one replaces, so that no fetch number is used twice. */
   readonly fetchIds?: FetchIds;
+  /** The member's ID, which each commit leaves in the file. */
+  readonly writerId?: bigint;
 }
 
 /** A database that was just opened: its durable root, and the values in `meta`. */
@@ -213,6 +215,7 @@ export class PagedBackend implements Backend {
       chunks: part.writer.finish(),
       oldestReader: readers.oldest,
       file: number,
+      writerId: this.options.writerId,
     };
   }
 

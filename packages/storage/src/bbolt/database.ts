@@ -19,7 +19,7 @@ import type { Disk, DiskFile } from "../disk/disk.ts";
 import { hasChecksums, NO_CHECKSUM, type NodeReference, type Tree } from "./checksum.ts";
 import { ElementList } from "./element-list.ts";
 import { FreeListWalk } from "./free-list-walk.ts";
-import { encodeMeta, type Meta, readMeta } from "./meta-page.ts";
+import { encodeMeta, META_BYTES, type Meta, readMeta } from "./meta-page.ts";
 import { OperationReader } from "./operation-batch.ts";
 import { OperationQueue } from "./operation-queue.ts";
 import { PageStore, type PageStoreOptions } from "./page-store.ts";
@@ -54,6 +54,8 @@ export interface Commit extends Tree {
 }
 
 export class Database {
+  /** The member that had made the last commit when the file was opened. 0: unknown. */
+  readonly writerId: bigint;
   private readonly file: DiskFile;
   private readonly options: DatabaseOptions;
   private readonly store: PageStore;
@@ -93,6 +95,9 @@ export class Database {
     this.names = options.buckets.map((bucket) => utf8Bytes(bucket.name));
     this.queues = options.buckets.map(() => new OperationQueue());
     this.metaPage = new Uint8Array(meta.pageBytes);
+    file.read(this.metaPage, 0, meta.pageBytes, (meta.transaction % 2) * meta.pageBytes);
+    this.writerId = new DataView(this.metaPage.buffer).getBigUint64(META_BYTES, true);
+    this.metaPage.fill(0);
     this.walk = new FreeListWalk(file, meta, this.releaseStoredFreeList());
   }
 
@@ -183,7 +188,7 @@ export class Database {
    * that is still read, at most the last commit's. If nothing was applied, nothing is written, and
    * the report is that of the last commit.
    */
-  commit(options: { readonly oldestReader: number }): Commit {
+  commit(options: { readonly oldestReader: number; readonly writerId?: bigint | undefined }): Commit {
     return this.guarded(() => {
       const buckets = this.changedBucketsByName();
       if (buckets.length === 0) return this.report([]);
@@ -198,7 +203,10 @@ export class Database {
       this.store.flush();
       // failpoint: beforeSyncDataPages
       this.sync();
-      this.writeMeta({ ...this.meta, root, transaction, highWaterMark, freeList: undefined });
+      this.writeMeta(
+        { ...this.meta, root, transaction, highWaterMark, freeList: undefined },
+        options.writerId,
+      );
       // failpoint: beforeSyncMetaPage
       this.sync();
       const times = { treesMs: treesAtMs - beganAtMs, writeMs: nowMs() - treesAtMs };
@@ -239,9 +247,10 @@ export class Database {
     return changed.sort((a, b) => compareBytes(this.names[a]!, this.names[b]!));
   }
 
-  private writeMeta(meta: Meta): void {
+  private writeMeta(meta: Meta, writerId = 0n): void {
     const page = meta.transaction % 2 === 0 ? 0 : 1;
     encodeMeta(this.metaPage, 0, page, meta);
+    if (hasChecksums(meta)) new DataView(this.metaPage.buffer).setBigUint64(META_BYTES, writerId, true);
     this.file.write(this.metaPage, 0, this.metaPage.length, page * meta.pageBytes);
     this.meta = meta;
   }
