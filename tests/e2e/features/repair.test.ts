@@ -299,6 +299,19 @@ test("a damaged WAL is not repaired, and the advised restore keeps a single memb
   await assertHas(await member.start(), 30);
 });
 
+test("the advised truncation keeps all writes before garbage at the end of a single member's WAL", async (t) => {
+  const member = await single(t, "--snapshot-count=1000");
+  await member.stop("SIGKILL");
+  const directory = join(member.dataDir, "member/wal");
+  const path = join(directory, readdirSync(directory).find((name) => name.endsWith(".wal"))!);
+  const bytes = readFileSync(path);
+  const end = Math.ceil((bytes.findLastIndex((byte) => byte !== 0) + 1) / 8) * 8;
+  writeFileSync(path, bytes.fill(0xa5, end + 8, end + 512));
+  await assertExits(member, /a WAL cannot be repaired/);
+  await runAdvised(member.log, "cp ");
+  await assertHas(await member.start(), 30);
+});
+
 test("the advised command replaces a member whose WAL is damaged", async (t) => {
   const cluster = await Cluster.startIn(t, 3, { program: ours("etcd") });
   const [m1, , m3] = cluster.members as [Member, Member, Member];

@@ -1,8 +1,9 @@
 /** Adds the next command to an error that reports a damaged file. Each command is complete. */
 
+import { basename, dirname } from "node:path";
 import { shellWord, showUrls } from "@etcd-ts/base";
 import { CannotStartError } from "@etcd-ts/server";
-import { dataDirectory, RealDisk, walExists } from "@etcd-ts/storage";
+import { dataDirectory, RealDisk, type WalError, walExists } from "@etcd-ts/storage";
 import type { Config } from "../config/config.ts";
 
 /** Changes the error's message, and returns the error. Others are returned as they are. */
@@ -32,7 +33,8 @@ function adviceFor(error: Error, config: Config): string | undefined {
   const { name, code, lacks } = error as { name: string; code?: string; lacks?: CannotStartError["lacks"] };
   const isUnreadable = name === "DiskError" && error.message === `read ${database}: input/output error`;
   if (name === "DatabaseError" || isUnreadable || lacks === "database") return databaseAdvice(config);
-  if ((name === "WalError" && code !== "locked") || lacks === "log") return walAdvice(config);
+  if ((name === "WalError" && code !== "locked") || lacks === "log")
+    return walAdvice(config) + truncationAdvice(error, config);
   return undefined;
 }
 
@@ -65,6 +67,19 @@ function walAdvice(config: Config): string {
       ? ""
       : ` The backup may have more; "etcdutl backup list ${backupWords(config, "init")}" shows where it ends.`;
   return `a WAL cannot be repaired. If the other members have a quorum, run "etcdctl member replace ${shellWord(name)} --dead" against one of them. If this is the last member, its own database has all but the last writes: run "${restore}", and start it with that --data-dir.${backup}`;
+}
+
+/**
+ * Upstream takes some garbage after the last record for the end. Nothing proves that it was no
+ * acknowledged record, so the operator decides. A start still checks the rest against the database.
+ */
+function truncationAdvice(error: Error, config: Config): string {
+  const { path, offset } = error as Partial<WalError>;
+  if (path === undefined || !offset || config.initialCluster.includes(",")) return "";
+  const segments = new RealDisk().list(dirname(path)).filter((name) => name.endsWith(".wal"));
+  if (basename(path) !== segments.sort().at(-1)) return "";
+  const file = shellWord(path);
+  return ` If the cluster has no other member, first try "cp ${file} ${file}.broken && truncate -s ${offset} ${file}", which keeps the records before the damage, and drops any after it.`;
 }
 
 /** Nothing for an empty value. */
