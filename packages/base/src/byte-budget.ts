@@ -29,7 +29,8 @@ export const ANONYMOUS_MEMORY: Limit = {
   value: 8 * 1024 * 1024,
   unit: "bytes",
   reason: "A handshake or a login needs little, and anybody can leave requests incomplete.",
-  whenFull: "connections of the address with the largest and oldest backlog are closed",
+  whenFull:
+    "calls of the address with the largest and oldest backlog fail with `invalid auth token`, or its connections are closed",
 };
 const ANONYMOUS_ALLOWANCE_BYTES = 65_536;
 /** Up to this share of the budget, anonymous connections are evicted only by their score. */
@@ -62,6 +63,8 @@ export class ByteBudget {
   anonymousBytes = 0;
   /** The part of `anonymousBytes` that counts toward {@link ANONYMOUS_MEMORY}. */
   excessBytes = 0;
+  /** Called when an anonymous connection of this host is closed, or loses calls, to make room. */
+  onEviction: (host: string) => void = () => {};
   private readonly accounts = new Set<ByteAccount>();
 
   constructor(bytesMax: number) {
@@ -102,6 +105,7 @@ export class ByteBudget {
       this.evictAnonymous(
         (owner) => (owner.excessBytes > 0 ? 1 + owner.score : 0),
         () => this.excessBytes <= (1 - 8 * SHED_SHARE) * ANONYMOUS_MEMORY.value,
+        (owner) => owner.shedExcess(),
       );
     while (this.heldBytes > this.bytesMax) {
       const targetBytes = (1 - SHED_SHARE) * this.bytesMax;
@@ -127,7 +131,11 @@ export class ByteBudget {
    * Always closes the heaviest connection of the address with the highest total weight, and among
    * equals the oldest. Those without weight are spared.
    */
-  private evictAnonymous(weightOf: (owner: ByteOwner) => number, isEnough: () => boolean): void {
+  private evictAnonymous(
+    weightOf: (owner: ByteOwner) => number,
+    isEnough: () => boolean,
+    evict = (owner: ByteOwner) => owner.evict(),
+  ): void {
     const lighterFirst = (a: { weight: number }, b: { weight: number }) => a.weight - b.weight;
     const candidates = Array.from(this.anonymous, (owner) => ({ owner, weight: weightOf(owner) }))
       .filter(({ weight }) => weight > 0)
@@ -142,7 +150,8 @@ export class ByteBudget {
     for (const { owner } of candidates.sort(lighterFirst).reverse()) {
       if (isEnough()) return;
       this.cutOffs++;
-      owner.evict();
+      this.onEviction(owner.host);
+      evict(owner);
     }
   }
 
@@ -244,6 +253,15 @@ export class ByteOwner {
     this.close();
     this.onEvict();
     for (const account of this.accounts) account.cutOff();
+  }
+
+  /**
+   * Called by the budget. Fails calls if that suffices: a client whose token has expired logs in
+   * again after an error, but does not repeat a write after the loss of its connection.
+   */
+  shedExcess(): void {
+    for (const account of this.accounts) if (this.excessBytes > 0) account.shed?.(this.excessBytes, "any");
+    if (this.excessBytes > 0) this.evict();
   }
 
   /** Called by accounts. A negative number is a release. */

@@ -34,7 +34,7 @@ after(() => Promise.all(cleanUps.map((it) => it())));
 before(async () => {
   const directory = new CertificateDirectory();
   cleanUps.push(() => directory.remove());
-  const flags = ["--bcrypt-cost=4", "--client-memory-megabytes=32"];
+  const flags = ["--bcrypt-cost=4", "--client-memory-megabytes=32", "--max-tls-handshake-bytes=20000"];
   const { members } = await Cluster.createIn({ after: (it) => cleanUps.push(it) }, 2, {
     program: ours("etcd"),
     flags,
@@ -113,6 +113,7 @@ test("incomplete requests on every port evict each other, and no authenticated c
   await Promise.all([responses(), post("kv/put", { key: btoa("k") }, { authorization: token })]);
   assert.deepEqual([withCertificate.isClosed, loggedIn.isClosed], [false, false]);
   assert.doesNotMatch(member.log.slice(logStart), /lost TCP streaming connection/);
+  assert.match(member.log, /evicted an anonymous connection","remote-host":"127.0.0.1"/);
 });
 
 for (const isAuthenticated of [true, false]) {
@@ -127,6 +128,30 @@ for (const isAuthenticated of [true, false]) {
     assert.equal(await isEvicted(), !isAuthenticated);
   });
 }
+
+test("large first calls with an expired token are told to log in, and keep their connections", async (t) => {
+  const sessions = Array.from({ length: 20 }, () => new GrpcSession(member.clientUrl));
+  t.after(() => sessions.map((it) => it.close()));
+  const streams = sessions.map((it) => it.open("/etcdserverpb.KV/Put", "abcdefghijklmnop.2"));
+  // No request is complete, so only an eviction can end one.
+  for (const stream of streams) stream.write(grpcFrame(Buffer.alloc(1e6)).subarray(0, -1));
+  const [response] = await Promise.race(streams.map((stream) => once(stream, "response")));
+  assert.equal(decodeURIComponent(response["grpc-message"]), "etcdserver: invalid auth token");
+  assert.ok(sessions.every(({ isClosed }) => !isClosed));
+});
+
+test("--max-tls-handshake-bytes admits a certificate with hundreds of names, and no larger one", async () => {
+  const status = async (count: number) => {
+    const names = Array.from({ length: count }, (_, i) => `${i}.${"a".repeat(40)}.example`);
+    const tls = { ca: authority.cert, ...authority.issue({ commonNames: ["root"], names }) };
+    const session = new GrpcSession(`https://127.0.0.1:${ports.tls}`, tls);
+    const { code } = await session.call("/etcdserverpb.Maintenance/Status", Buffer.alloc(0), { token });
+    session.close();
+    return code;
+  };
+  assert.deepEqual([await status(300), await status(400)], [0, undefined]);
+  await member.logged("handshake is longer than --max-tls-handshake-bytes (20000)");
+});
 
 test("the metrics port serves no keys, even with a token", async () => {
   for (const path of ["/v3/kv/range", "/v3/maintenance/snapshot", "/debug/vars", "/members"]) {

@@ -77,6 +77,11 @@ export const OWN_FLAGS = {
     0,
     "Megabytes of requests and unsent responses held for clients; large reads wait for it, and above it the heaviest calls fail (0: an eighth of the memory, at most 1024).",
   ),
+  "max-tls-handshake-bytes": flag(
+    UINT,
+    12_288,
+    "Maximum size of a client's or peer's messages in a TLS handshake, including its certificates. A crafted chain can stall the member for 40 ms for each KiB.",
+  ),
   "early-election": flag(
     BOOL,
     true,

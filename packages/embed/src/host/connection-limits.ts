@@ -6,7 +6,7 @@
  *     0 ────────────── clients ── metrics ────── members ──── files ── limit
  */
 
-import type { Limit } from "@etcd-ts/base";
+import { HERE, type Limit, type Logger } from "@etcd-ts/base";
 import { ConnectionCount } from "@etcd-ts/transport";
 
 export const DESCRIPTORS_LEFT_BY_CLIENTS: Limit = {
@@ -20,6 +20,7 @@ const LEFT_BY_METRICS = 130;
 const LEFT_BY_MEMBERS = 66;
 /** Used if the system does not report its limit. */
 const DESCRIPTORS_ASSUMED = 10_240;
+const EVICTION_LOG_INTERVAL_MS = 5000;
 
 export interface ConnectionLimits {
   readonly count: ConnectionCount;
@@ -36,5 +37,20 @@ export function connectionLimits(descriptors: number): ConnectionLimits {
     clientsMax: limit - DESCRIPTORS_LEFT_BY_CLIENTS.value,
     metricsMax: limit - LEFT_BY_METRICS,
     membersMax: limit - LEFT_BY_MEMBERS,
+  };
+}
+
+/** Returns a function that logs an eviction, at most once in five seconds. */
+export function evictionLogger(log: Logger): (host: string) => void {
+  let count = 0;
+  let nextLineMs = 0;
+  return (host) => {
+    count++;
+    if (performance.now() < nextLineMs) return;
+    nextLineMs = performance.now() + EVICTION_LOG_INTERVAL_MS;
+    log.warn(HERE, "evicted an anonymous connection", {
+      "remote-host": host,
+      "evictions-since-start": count,
+    });
   };
 }

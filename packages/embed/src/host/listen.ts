@@ -121,9 +121,13 @@ export class ClientListeners {
     const tls = urls.some(isTls) ? this.tlsHandlers(traffic, service) : undefined;
     const { count } = this.parts.limits;
     const { budget } = this.parts.server.options;
-    this.listeners.push(
-      new PortListener(socket, { plain, tls, count, connectionsMax, budget, precedence: "client" }),
-    );
+    const limits = {
+      count,
+      connectionsMax,
+      budget,
+      handshakeBytesMax: this.parts.config.maxTlsHandshakeBytes,
+    };
+    this.listeners.push(new PortListener(socket, { plain, tls, ...limits, precedence: "client" }));
   }
 
   private plainHandlers(traffic: Traffic, { http1 }: HttpService): PortHandlers {

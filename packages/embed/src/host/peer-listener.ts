@@ -65,7 +65,12 @@ export class PeerListeners {
             handshakes: new TlsAcceptor({ identity, protocols: ["http/1.1"], logger: log, endpoint: "peer" }),
           }
         : undefined;
-      const limits = { count, connectionsMax: membersMax, budget: http.budget };
+      const limits = {
+        count,
+        connectionsMax: membersMax,
+        budget: http.budget,
+        handshakeBytesMax: this.config.maxTlsHandshakeBytes,
+      };
       return new PortListener(this.sockets[i]!, { plain, tls, ...limits, precedence: "peer" });
     });
   }

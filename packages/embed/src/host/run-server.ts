@@ -20,6 +20,7 @@ import { GrpcServer, type Router } from "@etcd-ts/grpc";
 import { fileDescriptorLimit } from "@etcd-ts/http";
 import { nowMicros } from "@etcd-ts/logging";
 import { peerHttp } from "@etcd-ts/peer";
+import { ERRORS } from "@etcd-ts/proto";
 import {
   addMethods,
   isAuthenticatedCall,
@@ -40,7 +41,7 @@ import { loadFeatures } from "../features/features.ts";
 import { ClientHttp } from "../http/client-http.ts";
 import { failStart, hasWal, prepareStart, withInitialCluster } from "./bootstrap.ts";
 import { TurnClock } from "./clock.ts";
-import { connectionLimits, DESCRIPTORS_LEFT_BY_CLIENTS } from "./connection-limits.ts";
+import { connectionLimits, DESCRIPTORS_LEFT_BY_CLIENTS, evictionLogger } from "./connection-limits.ts";
 import { withAdvice } from "./damage-advice.ts";
 import { DatabaseEvents, HostedMember } from "./hosted-member.ts";
 import { ClientListeners, ClientSockets, type ListenerParts } from "./listen.ts";
@@ -100,6 +101,7 @@ async function startServer(requested: Config, log: Logger, hooks: ServerHooks): 
   const startLogger = new StartLogger(log, listed);
   startLogger.starting(kind);
   const budget = new ByteBudget(clientBytesOf(listed.clientMemoryMegabytes, memoryOfProcess()));
+  budget.onEviction = evictionLogger(log);
   const { config, found } = await prepareStart({ config: listed, log, onFatal, onOperatorNeeded });
   const attachFeatures = await loadFeatures({ config, log, onFatal, onDirectoryLocked });
   const logins = loginsOf(config, log);
@@ -131,6 +133,7 @@ async function startServer(requested: Config, log: Logger, hooks: ServerHooks): 
     slowCallMonitor: slow,
     tracer: tracerOf(features),
     isAuthenticated: (peer, metadata) => isAuthenticatedCall(member, peer, metadata),
+    anonymousStatus: ERRORS.invalidAuthToken,
     onTurnEnd: () => host.endTurn(),
     onUnexpected: (error) => logFailure(log, error),
   });

@@ -153,8 +153,9 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
     return !this.options.gate?.isAnonymous && this.turns.isLong;
   }
 
+  /** Never for a client, which would lose the responses that a server sends before it closes. */
   get turnIsOverrun(): boolean {
-    return !this.options.gate?.isAnonymous && this.turns.isOverrun;
+    return this.options.gate?.isAnonymous === false && this.turns.isOverrun;
   }
 
   nowMs(): number {

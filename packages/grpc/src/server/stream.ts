@@ -316,7 +316,10 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
       connection.cutStream(this, ErrorCode.REFUSED_STREAM);
     } else if (!this.finished) {
       this.cancelled = true;
-      this.endWith(Code.Unavailable, SHED_TEXT, CancelReason.REJECTED);
+      // That status invites a repetition, so the request must have had no effect.
+      const status =
+        this.peer.gate?.isAnonymous && !this.served ? connection.options.anonymousStatus : undefined;
+      this.endWith(status?.code ?? Code.Unavailable, status?.message ?? SHED_TEXT, CancelReason.REJECTED);
     } else if (this.queue !== undefined) {
       connection.outgoing.drop(this);
       this.endCode = Code.Unavailable;

@@ -317,6 +317,8 @@ export interface GrpcServerOptions extends Http2Options, KeepaliveOptions, Messa
   readonly tracer?: CallTracer | undefined;
   /** Whether the head of a call proves that its client may use the service. Default: no. */
   readonly isAuthenticated?: ((peer: Peer, metadata: Metadata) => boolean) | undefined;
+  /** Ends a call of an anonymous connection for which there is no memory. Default: Unavailable. */
+  readonly anonymousStatus?: { readonly code: Code; readonly message: string } | undefined;
   /**
    * Called at the end of every turn in which something arrived or a handler responded, before the
    * output leaves.

@@ -23,6 +23,7 @@ async function listen(t: TestContext) {
     budget,
     queue: new GateQueue(new GateScheduler({ nowMs: () => nowMs })),
     precedence: "client",
+    handshakeBytesMax: HANDSHAKE_BYTES.value,
   } as const;
   const server = createServer({ allowHalfOpen: true }).listen(0, "127.0.0.1");
   await once(server, "listening");
@@ -142,4 +143,12 @@ test("a locked gate stays closed", async (t) => {
   gate.lock();
   gate.open();
   assert.ok(gate.isAnonymous);
+});
+
+test("gated input restarts the idle timeout", async (t) => {
+  const { client, socket } = await (await listen(t)).pair();
+  const restarts = t.mock.method(socket.setTimeout(60_000), "setTimeout");
+  client.write("x");
+  await once(socket, "data");
+  assert.deepEqual(restarts.mock.calls[0]?.arguments, [60_000]);
 });

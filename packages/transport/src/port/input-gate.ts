@@ -55,6 +55,8 @@ export interface GateOptions {
   readonly queue: GateQueue;
   /** The precedence of a connection that has authenticated. */
   readonly precedence: Precedence;
+  /** The limit for a client's messages in a TLS handshake. Default: only OpenSSL's. */
+  readonly handshakeBytesMax?: number | undefined;
 }
 
 export class InputGate implements Scheduler {
@@ -144,11 +146,15 @@ export class InputGate implements Scheduler {
 
   /** The chunk may end with requests, which do not count toward the limit. */
   private continueHandshake(chunk: Buffer): void {
-    const allowed = HANDSHAKE_BYTES.value - (this.passedBytes - chunk.length);
+    const { handshakeBytesMax = Number.POSITIVE_INFINITY } = this.options;
+    const allowed = handshakeBytesMax - (this.passedBytes - chunk.length);
     this.deliver(chunk.subarray(0, allowed));
     if (chunk.length <= allowed) return;
     if (!this.isInHandshake) this.deliver(chunk.subarray(allowed));
-    else this.socket.destroy(new Error(`tls: handshake is longer than ${HANDSHAKE_BYTES.value} bytes`));
+    else
+      this.socket.destroy(
+        new Error(`tls: handshake is longer than ${HANDSHAKE_BYTES.flag} (${handshakeBytesMax})`),
+      );
   }
 
   /** Called if the protocol above counts the memory of an idle connection itself. */
@@ -225,6 +231,8 @@ export class InputGate implements Scheduler {
   private deliver(bytes: Buffer): void {
     const { socket, accepted } = this;
     if (socket.destroyed || accepted.destroyed) return;
+    // Node restarts the idle timeout only when the socket reads by itself.
+    if (socket.timeout) socket.setTimeout(socket.timeout);
     if (socket === accepted) socket.push(bytes);
     else handleOf(socket).receive(bytes);
   }

@@ -24,6 +24,7 @@ export const HANDSHAKE_BYTES: Limit = {
   unit: "bytes",
   reason: "OpenSSL verifies every signature of a chain in one step, even if the chain is not trusted.",
   whenFull: "the connection is closed, and the reason is logged",
+  flag: "--max-tls-handshake-bytes",
 };
 
 export const ANONYMOUS_TIME: Limit = {

@@ -13,7 +13,6 @@
 
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
-import type { ByteBudget, Precedence } from "@etcd-ts/base";
 import { GateQueue } from "./gate-queue.ts";
 import { PREFACE } from "./http2-preface.ts";
 import { type GateOptions, InputGate } from "./input-gate.ts";
@@ -45,16 +44,13 @@ export interface TlsHandshakes {
   onPlainText(socket: Socket): void;
 }
 
-export interface PortOptions {
+export interface PortOptions extends Omit<GateOptions, "queue"> {
   /** Handlers of plain connections. Undefined: they are rejected. */
   readonly plain: PortHandlers | undefined;
   readonly tls: (PortHandlers & { readonly handshakes: TlsHandshakes }) | undefined;
   readonly count: ConnectionCount;
   /** The limit of this port on that count. */
   readonly connectionsMax: number;
-  readonly budget: ByteBudget;
-  /** The precedence of connections that have authenticated. */
-  readonly precedence: Precedence;
 }
 
 const TLS_HANDSHAKE_RECORD = 0x16;
