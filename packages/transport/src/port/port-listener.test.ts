@@ -284,7 +284,7 @@ it("the handshake timeout does not end a connection whose input waits for its tu
     ...handshakes,
     begin(accepted, then, onHandshake, gate) {
       (gate as InputGate).later(() => {});
-      process.nextTick(() => t.mock.timers.tick(HANDSHAKE_TIME.value));
+      t.mock.timers.tick(HANDSHAKE_TIME.value);
       return handshakes.begin(accepted, then, onHandshake, gate);
     },
   };
