@@ -118,12 +118,12 @@ export const READ_BYTES_PER_TURN: Limit = {
   whenFull: "The others continue in the next turn.",
 };
 
-export const READS_RELEASED: Limit = {
-  name: "linearizable reads and logins that begin at once",
-  value: 2048,
-  unit: "requests",
+export const READ_RELEASE_TIME: Limit = {
+  name: "time for the calls that pass the read barrier together",
+  value: 20,
+  unit: "ms",
   reason: "All that have arrived during a slow round trip become ready at the same moment.",
-  whenFull: "The others begin in later turns, at least a sixteenth of them in each.",
+  whenFull: "The others begin in later turns.",
 };
 
 export const READ_TIME_PER_TURN: Limit = {
@@ -224,7 +224,7 @@ export const CORE_LIMITS: readonly Limit[] = [
   TXN_OPS_IN_TOTAL,
   TXN_DEPTH,
   READS_WAITING,
-  READS_RELEASED,
+  READ_RELEASE_TIME,
   READ_BYTES_PER_TURN,
   READ_TIME_PER_TURN,
   READ_BYTES_NEVER_WAITING,

@@ -166,8 +166,8 @@ for (const [title, programOfM1, program, skip] of LAYOUTS) {
     }
 
     test("etcdutl repair cures a corrupt member, but does not copy from one", async () => {
-      const repair = ({ dataDir }: Member, { clientUrl }: Member) =>
-        mustRun(ours("etcdutl"), ["repair", `--data-dir=${dataDir}`, `--from-peer=${clientUrl}`]);
+      const repair = ({ dataDir }: Member, { clientUrl }: Member, ...flags: string[]) =>
+        mustRun(ours("etcdutl"), ["repair", `--data-dir=${dataDir}`, `--from-peer=${clientUrl}`, ...flags]);
       // Without m3 the check would find no majority, and raise an alarm for the whole cluster.
       await restart(m2, []);
       await catchUp([m1]);
@@ -176,7 +176,9 @@ for (const [title, programOfM1, program, skip] of LAYOUTS) {
       await restart(m3, []);
       await m1.stop();
       await catchUp([m3]);
-      await repair(m1, m3);
+      const overrides = program === ours("etcd") ? [] : ["--trust-source"];
+      if (overrides.length > 0) await assert.rejects(repair(m1, m3), /it has no page checksums/);
+      await repair(m1, m3, ...overrides);
       await eventually(() => etcdctl(m2, "alarm", "disarm"));
       await restart(m1, ALL);
       assert.equal(await eventually(() => etcdctl(m1, "get", "victim")), `victim\n${VALUE}\n`);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { it } from "node:test";
 import fc from "fast-check";
-import { DeadlineWheel, WHEEL_TICK_MS, type WheelEntry } from "./deadline-wheel.ts";
+import { DeadlineWheel, FIRED_AT_ONCE, WHEEL_TICK_MS, type WheelEntry } from "./deadline-wheel.ts";
 
 class Entry implements WheelEntry {
   readonly deadline: number;
@@ -71,4 +71,14 @@ it("deadline wheel entries can be removed while others fire", () => {
   wheel.advanceTo(30);
   assert.equal(fired.length, 1);
   assert.equal(wheel.length, 0);
+});
+
+it("very many entries with one deadline are fired in portions, without a wait between them", () => {
+  const wheel = new DeadlineWheel(0);
+  let fired = 0;
+  for (let i = 0; i <= FIRED_AT_ONCE; i++) wheel.add(new Entry(100, () => fired++));
+  wheel.advanceTo(500);
+  assert.deepEqual([fired, wheel.nextAdvanceMs()], [FIRED_AT_ONCE, 100]);
+  wheel.advanceTo(500);
+  assert.deepEqual([fired, wheel.length], [FIRED_AT_ONCE + 1, 0]);
 });

@@ -8,6 +8,8 @@
 
 export const WHEEL_TICK_MS = 10;
 const SLOTS = 1024;
+/** A client can give any number of calls the same deadline. This many take about 10 ms. */
+export const FIRED_AT_ONCE = 1024;
 
 /** An entry of the wheel and its links. A call is its own entry. */
 export interface WheelEntry {
@@ -68,19 +70,16 @@ export class DeadlineWheel {
     return tick * WHEEL_TICK_MS;
   }
 
-  /** Fires all entries that are due at `nowMs`. */
+  /** Fires the entries that are due at `nowMs`. If some remain, {@link nextAdvanceMs} has passed. */
   advanceTo(nowMs: number): void {
     const target = Math.floor(nowMs / WHEEL_TICK_MS);
-    const slots = Math.min(target - this.tick, SLOTS);
-    const start = this.tick + 1;
-    this.tick = Math.max(target, this.tick);
-    for (let i = 0; i < slots && this.length > 0; i++) this.fire((start + i) % SLOTS, nowMs);
-  }
-
-  private fire(slot: number, nowMs: number): void {
     const due: WheelEntry[] = [];
-    for (let entry = this.slots[slot]; entry !== undefined; entry = entry.wheelNext) {
-      if (entry.deadline <= nowMs) due.push(entry);
+    this.tick = Math.max(this.tick, target - SLOTS);
+    while (this.tick < target && due.length < FIRED_AT_ONCE) {
+      let entry = this.slots[(this.tick + 1) % SLOTS];
+      for (; entry !== undefined && due.length < FIRED_AT_ONCE; entry = entry.wheelNext)
+        if (entry.deadline <= nowMs) due.push(entry);
+      if (entry === undefined) this.tick++;
     }
     for (const entry of due) {
       if (entry.wheelSlot < 0) continue;

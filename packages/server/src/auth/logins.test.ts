@@ -16,7 +16,7 @@ test("forged tokens cannot evict clients that have just logged in", () => {
   assert.deepEqual(ended.slice(1), [5]);
 });
 
-test("an oversized token is never verified, and a repeated invalid one only once", (t) => {
+test("an oversized token is never verified, and each call's invalid one only once", (t) => {
   const tokens = new JwtTokens({
     signMethod: "HS256",
     publicKey: undefined,
@@ -26,9 +26,9 @@ test("an oversized token is never verified, and a repeated invalid one only once
   const read = t.mock.method(tokens, "read");
   const ports = { secrets: new SeededRandom(1), wallMs: () => 0, takesCertificates: false };
   const logins = new Logins({ kind: "jwt", tokens }, ports);
-  for (const token of ["a".repeat(TOKEN_BYTES.value + 1), "a.b.c", "a.b.c"])
-    assert.equal(logins.find(token, 1, 1, 0), undefined);
-  assert.equal(read.mock.callCount(), 1);
+  const calls = ["a".repeat(TOKEN_BYTES.value + 1), "a.b.c", "d.e.f"].map((token) => ({ token }));
+  for (const call of [...calls, ...calls]) assert.equal(logins.find(call.token, 1, 1, 0, call), undefined);
+  assert.equal(read.mock.callCount(), 2);
   const user = "u".repeat(10_000);
   assert.deepEqual(logins.find(tokens.issue(user, 1, 0)!, 1, 1, 0), { user, authRevision: 1 });
 });

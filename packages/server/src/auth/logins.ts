@@ -80,8 +80,8 @@ export class Logins implements AuthListener {
   private nextAwaited = Number.POSITIVE_INFINITY;
   /** Verified tokens, by token. */
   private readonly signed = new Map<string, JwtSession>();
-  /** A stream presents its token with each message, also after it failed verification. */
-  private lastRejected = "";
+  /** The holders of tokens that failed verification. A call presents its token many times. */
+  private rejected = new WeakSet<object>();
 
   constructor(kind: TokenKind, ports: LoginPorts) {
     this.kind = kind;
@@ -101,7 +101,7 @@ export class Logins implements AuthListener {
   replaceKeys(kind: TokenKind): void {
     this.kind = kind;
     this.signed.clear();
-    this.lastRejected = "";
+    this.rejected = new WeakSet();
   }
 
   /**
@@ -122,10 +122,13 @@ export class Logins implements AuthListener {
     return token;
   }
 
-  /** Returns the user of a token, or undefined if it is not valid. */
-  find(token: string, appliedIndex: number, authRevision: number, nowMs: number): LoginResult {
+  /**
+   * Returns the user of a token, or undefined if it is not valid. `holder` is an object that always
+   * has this token, such as a call's metadata: a forged signature is verified once for each.
+   */
+  find(token: string, appliedIndex: number, authRevision: number, nowMs: number, holder = {}): LoginResult {
     if (token.length > TOKEN_BYTES.value) return undefined;
-    if (this.kind.kind === "jwt") return this.findSigned(this.kind.tokens, token);
+    if (this.kind.kind === "jwt") return this.findSigned(this.kind.tokens, token, holder);
     const index = indexOfToken(token);
     if (index === undefined) return undefined;
     if (index > appliedIndex) return { after: index };
@@ -133,17 +136,17 @@ export class Logins implements AuthListener {
     return user === undefined ? undefined : { user, authRevision };
   }
 
-  private findSigned(tokens: JwtTokens, token: string): Identity | undefined {
-    const session = this.signed.get(token) ?? this.readSigned(tokens, token);
+  private findSigned(tokens: JwtTokens, token: string, holder: object): Identity | undefined {
+    const session = this.signed.get(token) ?? this.readSigned(tokens, token, holder);
     const nowMs = this.ports.wallMs();
     if (session === undefined || nowMs < session.startsMs || nowMs >= session.endsMs) return undefined;
     return { user: session.user, authRevision: session.authRevision };
   }
 
-  private readSigned(tokens: JwtTokens, token: string): JwtSession | undefined {
-    const session = token === this.lastRejected ? undefined : tokens.read(token);
+  private readSigned(tokens: JwtTokens, token: string, holder: object): JwtSession | undefined {
+    const session = this.rejected.has(holder) ? undefined : tokens.read(token);
     if (session === undefined) {
-      this.lastRejected = token;
+      this.rejected.add(holder);
       return undefined;
     }
     if (this.signed.size >= SIGNED_TOKENS_REMEMBERED.value) {

@@ -1,7 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { READS_RELEASED } from "../limits.ts";
-import { BarrierRead } from "./read.ts";
 import { ReadBarrier } from "./read-barrier.ts";
 
 test("canceled reads are released at every stage, and unconfirmed ones still time out", (t) => {
@@ -32,17 +30,4 @@ test("canceled reads are released at every stage, and unconfirmed ones still tim
     [false, true, false, true],
   );
   assert.ok(!overdue.includes(canceled));
-});
-
-test("very many confirmed reads are released in portions, in order", () => {
-  const barrier = new ReadBarrier(() => 1);
-  const reads = Array.from({ length: 5000 }, () => new BarrierRead(() => {}));
-  for (const read of reads) barrier.add(read);
-  barrier.beginRound(0);
-  barrier.onReadState(1, 9);
-  assert.equal(barrier.hasReady(8), false);
-  const portions = [];
-  while (barrier.hasReady(9)) portions.push(barrier.takeReady(9));
-  assert.equal(portions[0]!.length, READS_RELEASED.value);
-  assert.ok(portions.flat().length === reads.length && portions.flat().every((it, i) => it === reads[i]));
 });

@@ -11,7 +11,7 @@
  */
 
 import { ERRORS } from "@etcd-ts/proto";
-import { READS_RELEASED, READS_WAITING } from "../limits.ts";
+import { READS_WAITING } from "../limits.ts";
 import { BarrierRead, type Read } from "./read.ts";
 
 /** A round without a response is repeated after this time. */
@@ -77,15 +77,16 @@ export class ReadBarrier {
     return this.confirmed.length > 0 && this.confirmed[0]!.index <= appliedIndex;
   }
 
-  /** Returns reads that can run after `appliedIndex` is applied. Of very many, some remain. */
+  /** Returns reads that can run after `appliedIndex` is applied. */
   takeReady(appliedIndex: number): readonly Read[] {
     let ready: readonly Read[] = [];
     while (this.hasReady(appliedIndex)) ready = ready.concat(this.confirmed.shift()!.reads);
-    if (ready.length <= READS_RELEASED.value) return ready;
-    // With a fixed number, the rest could grow without bounds.
-    const count = Math.max(READS_RELEASED.value, Math.floor(ready.length / 16));
-    this.confirmed.unshift({ index: appliedIndex, reads: ready.slice(count) });
-    return ready.slice(0, count);
+    return ready;
+  }
+
+  /** Takes back the end of the last result of {@link takeReady}. */
+  putBack(appliedIndex: number, reads: readonly Read[]): void {
+    if (reads.length > 0) this.confirmed.unshift({ index: appliedIndex, reads });
   }
 
   /**

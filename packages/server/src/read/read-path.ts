@@ -8,6 +8,7 @@
 import { asBuffer, type Clock } from "@etcd-ts/base";
 import { ERRORS, type Status } from "@etcd-ts/proto";
 import type { ReadState } from "@etcd-ts/raft";
+import { READ_RELEASE_TIME } from "../limits.ts";
 import type { RequestIds } from "../proposal/request-ids.ts";
 import type { Read } from "./read.ts";
 import type { ClientMemory } from "./read-admission.ts";
@@ -114,8 +115,14 @@ export class ReadPath {
 
   onApplied(): void {
     const { appliedIndex } = this.context.state;
-    for (const read of this.barrier.takeReady(appliedIndex)) this.queue.begin(read);
-    if (this.barrier.hasReady(appliedIndex)) this.context.wake();
+    if (!this.barrier.hasReady(appliedIndex)) return;
+    const { clock } = this.context;
+    const ready = this.barrier.takeReady(appliedIndex);
+    const endMs = clock.nowMs() + READ_RELEASE_TIME.value;
+    let count = 0;
+    while (count < ready.length && (count === 0 || clock.nowMs() < endMs)) this.queue.begin(ready[count++]!);
+    this.barrier.putBack(appliedIndex, ready.slice(count));
+    if (count < ready.length) this.context.wake();
   }
 
   /** Called when another member leads. The reads of the current round fail, as upstream. */

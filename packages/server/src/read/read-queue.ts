@@ -10,7 +10,7 @@
 
 import { ByteBudget, type Clock, FairQueue, SliceScheduler, switchActivity } from "@etcd-ts/base";
 import { ERRORS, type Status } from "@etcd-ts/proto";
-import { READS_WAITING } from "../limits.ts";
+import { READ_TIME_PER_TURN, READS_WAITING } from "../limits.ts";
 import { type Read, ReadTurn } from "./read.ts";
 import { type ClientMemory, ReadAdmission } from "./read-admission.ts";
 
@@ -35,6 +35,7 @@ export class ReadQueue {
   private readonly late = new FairQueue<object | undefined, Read>();
   /** Number of long reads that began in this turn. */
   private begun = 0;
+  private lastTurnMs = 0;
   /** Reads that wait for their clients. */
   private readonly suspended = new Set<Read>();
   private readonly admission: ReadAdmission;
@@ -115,6 +116,8 @@ export class ReadQueue {
   /** Continues a read in the next turn. */
   resume(read: Read): void {
     this.suspended.delete(read);
+    // Its request no longer counts toward its client's memory, so no queue may retain it.
+    if (read.gone) return this.run(read);
     this.sliced.addFor(read.client, read);
     this.onMore();
   }
@@ -125,7 +128,11 @@ export class ReadQueue {
     if (due !== undefined) this.resume(due);
     this.begun = 0;
     while (this.late.length > 0 && this.mayBegin) this.begin(this.late.take());
-    if (!this.turn.isFull) this.sliced.run(Math.min(this.sliced.length, SLICES_PER_TURN));
+    // While other work makes the turns long, one slice in each would starve a long read.
+    const isBusy = nowMs - this.lastTurnMs > READ_TIME_PER_TURN.value;
+    this.lastTurnMs = nowMs;
+    if (!this.turn.isFull)
+      this.sliced.run(isBusy ? SLICES_PER_TURN : Math.min(this.sliced.length, SLICES_PER_TURN));
     if (this.late.length + this.sliced.length > 0) this.onMore();
   }
 

@@ -96,7 +96,7 @@ function lookUpCaller(member: AuthMember, call: Credentials, sinceMs: number): L
   const { auth, logins, status, nowMs } = member;
   const token = tokenOf(call.metadata);
   if (token === undefined) return certifiedIdentity(member, call);
-  const found = logins.find(token, status.appliedIndex, auth.revision, nowMs);
+  const found = logins.find(token, status.appliedIndex, auth.revision, nowMs, call.metadata);
   const isOverdue = nowMs >= sinceMs + member.requestTimeoutMs;
   return found === undefined || ("after" in found && isOverdue) ? ERRORS.invalidAuthToken : found;
 }
@@ -122,34 +122,47 @@ export function identify(
     // After one merge the call waits no more: continual changes of a role would starve it.
     if (!call.finished) identify(member, call, then, onRejected, sinceMs, slices === undefined);
   };
-  if ("user" in found) return member.read(new PermissionMerge(call, slices!, recheck, onRejected));
+  if ("user" in found) return member.read(new SlicedStep(call, slices!, recheck, onRejected));
+  const onWaited = () => {
+    if (call.finished) return;
+    // Thousands of forged tokens can end their wait at the same moment.
+    if ("user" in lookUp(member, call, sinceMs)) recheck();
+    else member.read(new SlicedStep(call, [].values(), recheck, onRejected));
+  };
   const waits = member.logins.wait(
     found.after,
     sinceMs + member.requestTimeoutMs,
-    onceOrOnCancel(call, recheck),
+    onceOrOnCancel(call, onWaited),
   );
   if (!waits) onRejected(ERRORS.invalidAuthToken);
 }
 
-/** Waits in the queue of long reads, and runs a slice of the merge whenever it is its turn. */
-class PermissionMerge implements Read {
+/** All anonymous connections together take turns with the other clients, as one of them. */
+const ANONYMOUS_CLIENT = {};
+
+function clientOf({ peer }: CalledBy): object {
+  return peer.gate?.isAnonymous ? ANONYMOUS_CLIENT : peer;
+}
+
+/** Waits in the queue of long reads, runs a slice whenever it is its turn, and then continues. */
+class SlicedStep implements Read {
   readonly linearizable = false;
   arrivedAtMs = 0;
   readonly call: CalledBy;
   readonly fail: (error: Status) => void;
-  private readonly slices: Generator<void>;
-  private readonly onMerged: () => void;
+  private readonly slices: Iterator<void>;
+  private readonly onDone: () => void;
   private hasWaited = false;
 
-  constructor(call: CalledBy, slices: Generator<void>, onMerged: () => void, fail: (error: Status) => void) {
+  constructor(call: CalledBy, slices: Iterator<void>, onDone: () => void, fail: (error: Status) => void) {
     this.call = call;
     this.slices = slices;
-    this.onMerged = onMerged;
+    this.onDone = onDone;
     this.fail = fail;
   }
 
   get client(): object {
-    return this.call.peer;
+    return clientOf(this.call);
   }
 
   get gone(): boolean {
@@ -160,7 +173,7 @@ class PermissionMerge implements Read {
     // A burst of calls would run all slices in the turn of its arrival.
     const isDone = this.hasWaited && turn.time(() => this.slices.next()).done;
     this.hasWaited = true;
-    if (isDone) turn.time(this.onMerged);
+    if (isDone) turn.time(this.onDone);
     return isDone ? "done" : "more";
   }
 
@@ -288,7 +301,7 @@ class CheckedRead implements Read {
   }
 
   get client(): object {
-    return this.call.peer;
+    return clientOf(this.call);
   }
 
   get neededBytes(): number | undefined {

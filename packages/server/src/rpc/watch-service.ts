@@ -36,6 +36,8 @@ import { identify, streamReason, whenPermissionsAreCurrent } from "./authorizati
  */
 const WAITING_MAX = 1024;
 const WAITING_BYTES_MAX = 1024 * 1024;
+/** The memory of a decoded request, whose message can have two bytes. */
+const WAITING_OVERHEAD_BYTES = 400;
 
 const FILTER_NO_PUT = 0;
 const FILTER_NO_DELETE = 1;
@@ -77,7 +79,9 @@ class WatchCall implements StreamListener {
     // A waiting request is copied, so that it retains no more memory than is accounted for.
     const request = decodeRequest(this.call, watch, mustWait ? Buffer.from(message) : message);
     if (request !== undefined)
-      return mustWait ? this.enqueue(request, message.length) : this.execute(request, NOBODY);
+      return mustWait
+        ? this.enqueue(request, message.length + WAITING_OVERHEAD_BYTES)
+        : this.execute(request, NOBODY);
     this.metrics.countStreamFailure("receive", "watch");
     this.close();
   }
