@@ -165,17 +165,3 @@ test("a suspended read that was canceled is released at once, without a turn", (
   queue.resume(read);
   assert.equal(read.close.mock.callCount(), 1);
 });
-
-test("a long read gets one slice of a short turn, and several of a turn that others made long", () => {
-  const queue = new ReadQueue(() => {});
-  let slices = 0;
-  const run = (): ReadProgress => {
-    slices++;
-    return "more";
-  };
-  queue.resume(Object.assign(new PagedRead([], new Set()), { run }));
-  queue.onTurn(1);
-  assert.equal(slices, 1);
-  queue.onTurn(11);
-  assert.equal(slices, 9);
-});

@@ -10,7 +10,7 @@
 
 import { ByteBudget, type Clock, FairQueue, SliceScheduler, switchActivity } from "@etcd-ts/base";
 import { ERRORS, type Status } from "@etcd-ts/proto";
-import { READ_TIME_PER_TURN, READS_WAITING } from "../limits.ts";
+import { READS_WAITING } from "../limits.ts";
 import { type Read, ReadTurn } from "./read.ts";
 import { type ClientMemory, ReadAdmission } from "./read-admission.ts";
 
@@ -35,7 +35,6 @@ export class ReadQueue {
   private readonly late = new FairQueue<object | undefined, Read>();
   /** Number of long reads that began in this turn. */
   private begun = 0;
-  private lastTurnMs = 0;
   /** Reads that wait for their clients. */
   private readonly suspended = new Set<Read>();
   private readonly admission: ReadAdmission;
@@ -128,11 +127,7 @@ export class ReadQueue {
     if (due !== undefined) this.resume(due);
     this.begun = 0;
     while (this.late.length > 0 && this.mayBegin) this.begin(this.late.take());
-    // While other work makes the turns long, one slice in each would starve a long read.
-    const isBusy = nowMs - this.lastTurnMs > READ_TIME_PER_TURN.value;
-    this.lastTurnMs = nowMs;
-    if (!this.turn.isFull)
-      this.sliced.run(isBusy ? SLICES_PER_TURN : Math.min(this.sliced.length, SLICES_PER_TURN));
+    if (!this.turn.isFull) this.sliced.run(Math.min(this.sliced.length, SLICES_PER_TURN));
     if (this.late.length + this.sliced.length > 0) this.onMore();
   }
 
