@@ -34,7 +34,7 @@ function adviceFor(error: Error, config: Config): string | undefined {
   const isUnreadable = name === "DiskError" && error.message === `read ${database}: input/output error`;
   if (name === "DatabaseError" || isUnreadable || lacks === "database") return databaseAdvice(config);
   if ((name === "WalError" && code !== "locked") || lacks === "log")
-    return walAdvice(config) + truncationAdvice(error, config);
+    return walAdvice(config) + truncationAdvice(error);
   return undefined;
 }
 
@@ -73,13 +73,13 @@ function walAdvice(config: Config): string {
  * Upstream takes some garbage after the last record for the end. Nothing proves that it was no
  * acknowledged record, so the operator decides. A start still checks the rest against the database.
  */
-function truncationAdvice(error: Error, config: Config): string {
+function truncationAdvice(error: Error): string {
   const { path, offset } = error as Partial<WalError>;
-  if (path === undefined || !offset || config.initialCluster.includes(",")) return "";
+  if (path === undefined || !offset) return "";
   const segments = new RealDisk().list(dirname(path)).filter((name) => name.endsWith(".wal"));
   if (basename(path) !== segments.sort().at(-1)) return "";
   const file = shellWord(path);
-  return ` If the cluster has no other member, first try "cp ${file} ${file}.broken && truncate -s ${offset} ${file}", which keeps the records before the damage, and drops any after it.`;
+  return ` Only if the cluster has no other member, first try "cp ${file} ${file}.broken && truncate -s ${offset} ${file}", which keeps the records before the damage, and drops any after it.`;
 }
 
 /** Nothing for an empty value. */

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom, utf8Bytes } from "@etcd-ts/base";
-import { checkDatabase } from "../bbolt/index.ts";
+import { checkDatabase, decodeMeta, type Meta } from "../bbolt/index.ts";
 import { DiskError } from "../disk/disk.ts";
 import { FaultyDisk } from "../testing/faulty-disk.ts";
 import { type BackendView, MISS } from "./backend-types.ts";
@@ -132,6 +132,20 @@ test("a defragmented file is packed and complete, and accepts further commits", 
   bench.check();
   assert.deepEqual(bench.disk.list("/d"), ["db"]);
   bench.storage.close();
+});
+
+test("both meta pages of a defragmented file have its final tree", () => {
+  const bench = new Bench(1);
+  bench.fill();
+  bench.defragment(() => {
+    bench.write(10, 10);
+    bench.commit();
+  });
+  const [first, second] = [0, 4096].map((at) => decodeMeta(bench.disk.readFile(PATH), at) as Meta);
+  assert.deepEqual(first!.root, second!.root);
+  assert.equal(Math.abs(first!.transaction - second!.transaction), 1);
+  bench.fill();
+  bench.check();
 });
 
 test("commits during a defragmentation reach the new file, including the index", () => {

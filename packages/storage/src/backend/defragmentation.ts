@@ -189,6 +189,9 @@ export class Defragmentation {
       if (isWhole || this.packer.dataBytes >= BATCH_BYTES) this.commitTo(database);
     } while (!isWhole && atOnce);
     if (!isWhole) return false;
+    // A commit within a round has records without their consistent index. If damage to the newer
+    // meta page brought it back, their entries would be applied twice.
+    database.forgetPreviousCommit();
     this.base = end;
     this.round = undefined;
     this.rounds++;

@@ -214,6 +214,16 @@ export class Database {
     });
   }
 
+  /** Gives the older meta page the current tree too, so that no earlier commit can come back. */
+  forgetPreviousCommit(): void {
+    this.guarded(() => {
+      const { meta } = this;
+      this.writeMeta({ ...meta, transaction: meta.transaction - 1 });
+      this.meta = meta;
+      this.sync();
+    });
+  }
+
   /** Closes the file and releases its lock. Uncommitted operations are lost. */
   close(): void {
     if (this.state !== "closed") this.file.close();
