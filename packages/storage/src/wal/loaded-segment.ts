@@ -53,6 +53,8 @@ export function loadSegment(file: DiskFile, isLast: boolean, leftOut?: SkippedRa
  * Checks that a segment continues the previous one. A segment without records cannot be checked.
  */
 export function mustFollow(segment: LoadedSegment, previous: LoadedSegment): void {
+  if (previous.types.length === 0)
+    throw new WalError("damaged", previous.path, 0, "the segment has no records");
   if (segment.types.length > 0 && segment.crcBefore !== previous.crc) {
     throw new WalError("damaged", segment.path, 0, "crc mismatch with the segment before");
   }

@@ -82,6 +82,8 @@ export class LockedWal {
       this.position = log.position;
       this.contents = reader.contents();
       this.tail = reader.tail();
+      // A segment gets its name only with a durable head, so the lack of one is such a trace too.
+      this.foundBytesAfterEnd = this.tail.end === 0;
     } catch (error) {
       this.close();
       throw error;
@@ -116,7 +118,9 @@ export class LockedWal {
     for (const name of disk.list(directory)) if (TEMPORARY.test(name)) disk.remove(`${directory}/${name}`);
     disk.syncDirectory(directory);
     const state = { directory, options, segments, ...tail, filledEnd: alignedUp(tail.end) };
-    return { wal: new Wal(disk, state, this.files.splice(0)), position, contents, repair };
+    const wal = new Wal(disk, state, this.files.splice(0));
+    if (tail.end === 0) wal.writeHead();
+    return { wal, position, contents, repair };
   }
 
   /** Does nothing after `openForAppend`. */

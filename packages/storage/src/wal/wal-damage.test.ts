@@ -115,6 +115,27 @@ describe("a corrupt WAL", () => {
     assert.ok(counts.cut > 1000 && counts.whole > 100);
   });
 
+  test("a WAL that opens with a part of its last segment keeps what is appended then", () => {
+    const batch = new WalBatch();
+    for (let length = 0; length < 200; length += 4) {
+      const disk = writeLog(2);
+      const path = `${DIRECTORY}/${disk
+        .list(DIRECTORY)
+        .filter((name) => name.endsWith(".wal"))
+        .sort()
+        .at(-1)}`;
+      disk.writeFile(path, disk.readFile(path).slice(0, length));
+      const { wal, contents } = openWal(disk, DIRECTORY, LOG_START, OPTIONS);
+      const index = contents.entries.length + 1;
+      batch.clear();
+      batch.addEntry(new Entry(EntryType.Normal, 2, index, Buffer.from("new")));
+      wal.append(batch.bytes, batch.length);
+      wal.flush();
+      wal.close();
+      assert.equal(open(disk).entries.length, index, `cut to ${length}`);
+    }
+  });
+
   test("a WAL truncated anywhere in an earlier segment is rejected", () => {
     const bytes = base.readFile(first);
     for (let length = 0; length < bytes.length; length++) {

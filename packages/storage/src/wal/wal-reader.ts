@@ -273,8 +273,12 @@ export class WalReader {
   /** Reads consecutive segments. The first must begin at or before the position. */
   readAll(segments: readonly LoadedSegment[]): void {
     for (const segment of segments) visitRecords(segment, this.onRecord);
-    this.end = segments.at(-1)!;
-    this.mustBeWhole(this.end);
+    const last = segments.at(-1)!;
+    this.mustBeWhole(last);
+    // A segment that has lost its head begins again, where the one before has ended.
+    this.end = last.types.includes(RecordType.Metadata)
+      ? last
+      : { ...last, crc: segments.at(-2)!.crc, end: 0 };
   }
 
   contents(): WalContents {

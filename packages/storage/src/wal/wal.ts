@@ -109,6 +109,14 @@ export class Wal {
     return building.movedTo(directory);
   }
 
+  /** Begins the growing segment again, after damage has emptied it. */
+  writeHead(): void {
+    assert(this.endOffset === 0 && this.buffered === 0, "a head is the beginning of its segment");
+    this.frameHead();
+    this.write();
+    this.sync(this.files.at(-1)!);
+  }
+
   /** Where the growing segment ends, in bytes. */
   get end(): number {
     return this.endOffset;
