@@ -133,3 +133,11 @@ test("the sums of the budget stay exact through promotions, evictions and closes
     assert.ok(budget.heldBytes <= budget.bytesMax && budget.excessBytes <= ANONYMOUS_MEMORY.value);
   }
 });
+
+test("large requests of a few connections do not cause a search among thousands for each", (t) => {
+  const budget = new ByteBudget(2 ** 30);
+  for (let i = 0; i < 6400; i++) connect(budget, `host ${i}`, "anonymous", 66_000);
+  const searches = t.mock.method(budget.anonymous, Symbol.iterator);
+  for (let i = 0; i < 1000; i++) connect(budget, `large ${i}`, "anonymous", 2_000_000);
+  assert.ok(searches.mock.callCount() < 20 && budget.excessBytes <= ANONYMOUS_MEMORY.value);
+});

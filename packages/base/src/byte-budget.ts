@@ -35,6 +35,11 @@ export const ANONYMOUS_MEMORY: Limit = {
 const ANONYMOUS_ALLOWANCE_BYTES = 65_536;
 /** Up to this share of the budget, anonymous connections are evicted only by their score. */
 const ANONYMOUS_SHARE = 1 / 16;
+/**
+ * A fair choice searches all anonymous connections, and a few bytes of input can demand another. So
+ * among very many, the connection that exceeds a limit mostly loses its own memory.
+ */
+const CONNECTIONS_SEARCHED_PER_EVICTION = 64;
 /** Up to this share of the budget, other members are never evicted. */
 const PEER_SHARE = 1 / 2;
 
@@ -66,6 +71,7 @@ export class ByteBudget {
   /** Called when an anonymous connection of this host is closed, or loses calls, to make room. */
   onEviction: (host: string) => void = () => {};
   private readonly accounts = new Set<ByteAccount>();
+  private untilSearch = 0;
 
   constructor(bytesMax: number) {
     this.bytesMax = bytesMax;
@@ -99,8 +105,14 @@ export class ByteBudget {
     return Math.max(0, this.anonymousBytes - ANONYMOUS_SHARE * this.bytesMax);
   }
 
-  /** Called by accounts that have taken memory. */
-  relieve(): void {
+  /** Called by accounts that have taken memory. `taker` is the owner of that account. */
+  relieve(taker: ByteOwner | undefined): void {
+    if (this.excessBytes <= ANONYMOUS_MEMORY.value && this.heldBytes <= this.bytesMax) return;
+    if (taker?.precedence === "anonymous" && taker.excessBytes > 0 && --this.untilSearch > 0) {
+      this.cutOffs++;
+      this.onEviction(taker.host);
+      taker.shedExcess();
+    }
     if (this.excessBytes > ANONYMOUS_MEMORY.value)
       this.evictAnonymous(
         (owner) => (owner.excessBytes > 0 ? 1 + owner.score : 0),
@@ -136,6 +148,7 @@ export class ByteBudget {
     isEnough: () => boolean,
     evict = (owner: ByteOwner) => owner.evict(),
   ): void {
+    this.untilSearch = this.anonymous.size / CONNECTIONS_SEARCHED_PER_EVICTION;
     const lighterFirst = (a: { weight: number }, b: { weight: number }) => a.weight - b.weight;
     const candidates = Array.from(this.anonymous, (owner) => ({ owner, weight: weightOf(owner) }))
       .filter(({ weight }) => weight > 0)
@@ -317,7 +330,7 @@ export class ByteAccount {
     budget.takenBytes += bytes;
     budget.heldBytes += bytes;
     this.owner?.count(bytes);
-    budget.relieve();
+    budget.relieve(this.owner);
   }
 
   /** Says how much of the held memory is responses that wait for the client. */

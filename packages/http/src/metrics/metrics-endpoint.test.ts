@@ -17,3 +17,16 @@ test("scrapes that arrive together share one collection, each in its format", as
   assert.equal(scrapes[1]!.body, scrapes[0]!.body);
   assert.match(scrapes[2]!.headers["Content-Type"]!, /protobuf/);
 });
+
+test("each response to a scrape is a step of its connection's gate", async () => {
+  const steps: (() => void)[] = [];
+  const endpoint = new MetricsEndpoint(() => []);
+  const scrapes = [new FakeExchange({}), new FakeExchange({})];
+  for (const scrape of scrapes) {
+    Object.assign(scrape.peer, { gate: { later: (step: () => void) => steps.push(step) } });
+    endpoint.serve(scrape);
+  }
+  await new Promise((resolve) => setImmediate(resolve));
+  steps[0]!();
+  assert.deepEqual([steps.length, scrapes[0]!.body !== "", scrapes[1]!.body], [2, true, ""]);
+});

@@ -57,16 +57,22 @@ export class MetricsEndpoint {
   }
 
   private respondWith(exchanges: readonly Exchange[], type: string, body: Buffer): void {
+    // Each response copies the body, and one turn can have thousands of scrapes.
+    const respond = (exchange: Exchange, bytes: Buffer, encoding: [string, string][] = []) => {
+      const { gate } = exchange.peer;
+      if (gate === undefined) this.respond(exchange, type, bytes, encoding);
+      else gate.later(() => this.respond(exchange, type, bytes, encoding));
+    };
     const compressed: Exchange[] = [];
     for (const exchange of exchanges) {
       if (wantsGzip(exchange.header("accept-encoding") ?? "")) compressed.push(exchange);
-      else this.respond(exchange, type, body, []);
+      else respond(exchange, body);
     }
     if (compressed.length === 0) return;
     gzip(body, (error, packed) => {
       for (const exchange of compressed) {
-        if (error === null) this.respond(exchange, type, packed, [["Content-Encoding", "gzip"]]);
-        else this.respond(exchange, type, body, []);
+        if (error === null) respond(exchange, packed, [["Content-Encoding", "gzip"]]);
+        else respond(exchange, body);
       }
     });
   }

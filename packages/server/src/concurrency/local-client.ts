@@ -58,6 +58,8 @@ export class LocalClient {
   private readonly member: ServedMember;
   private readonly router: Router;
   private readonly origin: CallOrigin;
+  private readonly outer: Pick<Call, "caller">;
+  private readonly needsLogin: boolean;
 
   constructor(
     member: ServedMember,
@@ -68,6 +70,8 @@ export class LocalClient {
     const fields = CREDENTIALS.flatMap((name) => (metadata.has(name) ? [name, metadata.get(name)!] : []));
     this.member = member;
     this.router = router;
+    this.outer = outer;
+    this.needsLogin = member.auth.enabled;
     this.origin = {
       metadata: new LocalMetadata(fields),
       peer,
@@ -81,6 +85,11 @@ export class LocalClient {
   /** No response so far can have contained a newer revision. */
   get revision(): number {
     return this.member.store.currentRevision;
+  }
+
+  /** Whether none of its requests can have been proposed, because no user was identified. */
+  get isAnonymous(): boolean {
+    return this.needsLogin && this.member.auth.enabled && this.outer.caller === "";
   }
 
   range(request: RangeRequest): Operation<RangeResponse> {

@@ -113,6 +113,17 @@ describe("a lock", () => {
     assert.deepEqual(keysUnder("l/"), []);
   });
 
+  test("a cancelled lock call with a forged token leaves no request behind", (t) => {
+    const { auth } = lone.member;
+    auth.addUser("root", new Uint8Array(0), true);
+    auth.grantRole("root", "root");
+    auth.enable();
+    client = clientOf(lone.member, { token: "aaaaaaaaaaaaaaaa.999999999" });
+    const detached = t.mock.method(client, "begin");
+    begin(lockWith(FIRST)).running.cancel();
+    assert.equal(detached.mock.callCount(), 0);
+  });
+
   test("a lock stays with its holder when a second call with the same lease is cancelled at once", () => {
     ended(lockWith(FIRST));
     const again = new Call(lockWith(FIRST));

@@ -108,7 +108,9 @@ export function* join(
     givenUp = false;
     throw rejection;
   } finally {
-    if (givenUp) client.begin(client.txn(deletion(key, creation(key, CompareResult.GREATER, revision))));
+    // Nothing cancels this request or counts its memory, so not everybody may cause one.
+    if (givenUp && !client.isAnonymous)
+      client.begin(client.txn(deletion(key, creation(key, CompareResult.GREATER, revision))));
   }
 }
 
