@@ -30,6 +30,7 @@ import {
   encodeRecordKey,
   findMeta,
   hasChecksums,
+  mustHaveOrderedKeys,
   type OperationPacker,
   parentOf,
   RealDisk,
@@ -202,6 +203,7 @@ function mustBeIntact(disk: Disk, source: string, copied: string): void {
       throw new Error(
         `${problem.text.replace(copied, source)}. If there is no other copy, run "etcdutl snapshot salvage ${source} OUTPUT"`,
       );
+    if (typeof meta !== "string") mustHaveOrderedKeys(file);
   } finally {
     file.close();
   }

@@ -11,6 +11,7 @@ import {
   FOUND,
   FreeListWalk,
   type Meta,
+  mustHaveOrderedKeys,
   readMeta,
   readNode,
   rootBucket,
@@ -44,6 +45,7 @@ export function* findDamage(member: StoppedMember): Generator<void, string | und
     const meta = readMeta(file);
     const walk = new FreeListWalk(file, meta, 0);
     while (!walk.advance(SLICE_BYTES)) yield;
+    mustHaveOrderedKeys(file);
     return isCovered || consistentIndexOf(file, meta) >= index
       ? undefined
       : `${path} ends before the snapshot at index ${index} of the WAL`;

@@ -139,6 +139,19 @@ test("an index without writes is committed when it is forced", () => {
   assert.equal(backend.takeBatch(true), undefined);
 });
 
+test("a file without checksums is rejected if a bucket's name is out of order", () => {
+  const { disk, storage } = filled(10);
+  storage.close();
+  const bytes = Buffer.from(disk.readFile(PATH))
+    .fill(0, 80, 88)
+    .fill(0, 4096 + 80, 4096 + 88);
+  disk.writeFile(PATH, bytes);
+  Committer.open(disk, PATH, { sync: true })!.close();
+  for (let at = 0; at >= 0; at = bytes.indexOf("authRoles", at + 1)) if (at > 0) bytes.write("q", at);
+  disk.writeFile(PATH, bytes);
+  assert.throws(() => Committer.open(disk, PATH, { sync: true }), /is not after the one before it/);
+});
+
 test("a consistent index of a wrong length is rejected", () => {
   const disk = freshDisk();
   createDatabase(disk, PATH, BUCKETS);

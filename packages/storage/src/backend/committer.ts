@@ -12,6 +12,7 @@ import {
   Database,
   DatabaseError,
   FOUND,
+  mustHaveOrderedKeys,
   rootBucket,
   TreeCursor,
 } from "../bbolt/index.ts";
@@ -105,6 +106,7 @@ export class Committer {
     if (database === undefined) return undefined;
     const file = new NodeFile(disk.open(path, "read"), database.pageBytes);
     try {
+      mustHaveOrderedKeys(file.file);
       Defragmentation.removeLeftovers(disk, path);
       const current = defragmentedAtStart(disk, path, { database, file }, options);
       return new Committer(

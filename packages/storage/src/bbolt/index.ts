@@ -13,7 +13,13 @@ export { DatabaseHash, type SkippedRecord } from "./database-hash.ts";
 export { FreeListWalk } from "./free-list-walk.ts";
 export { decodeMeta, encodeMeta, findMeta, type Meta, readMeta } from "./meta-page.ts";
 export { OPERATION_DELETE, OPERATION_PUT, OperationPacker, OperationReader } from "./operation-batch.ts";
-export { checkDatabase, type PageCheckReport, type PageLists, type PageProblem } from "./page-check.ts";
+export {
+  checkDatabase,
+  mustHaveOrderedKeys,
+  type PageCheckReport,
+  type PageLists,
+  type PageProblem,
+} from "./page-check.ts";
 export {
   DatabaseError,
   describePage,

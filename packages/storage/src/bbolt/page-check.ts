@@ -24,7 +24,7 @@ import {
   OUTDATED,
   storedChecksum,
 } from "./checksum.ts";
-import { findMeta, META_BYTES, type Meta } from "./meta-page.ts";
+import { findMeta, META_BYTES, type Meta, readMeta } from "./meta-page.ts";
 import { PageBits } from "./page-bits.ts";
 import {
   BUCKET_HEADER_BYTES,
@@ -78,6 +78,17 @@ export function checkDatabase(disk: Disk, path: string, lists?: PageLists): Page
   }
 }
 
+/**
+ * Throws a {@link DatabaseError} if a file without checksums has a key out of order. A search would
+ * miss the keys beside it, or a whole bucket. Upstream checks this whenever it opens a file.
+ */
+export function mustHaveOrderedKeys(file: DiskFile): void {
+  if (hasChecksums(readMeta(file))) return;
+  const check = new PageCheck(file);
+  check.run(undefined);
+  if (check.disorder !== undefined) throw new DatabaseError(check.disorder.text);
+}
+
 const PROBLEMS_MAX = 100;
 
 /** The keys that a subtree may hold: from `lo` on, and before `hi`. */
@@ -87,6 +98,8 @@ interface KeyBounds {
 }
 
 class PageCheck {
+  /** The first key that is out of order. */
+  disorder: PageProblem | undefined;
   private readonly file: DiskFile;
   private readonly problems: PageProblem[] = [];
   private pageBytes = 0;
@@ -206,6 +219,7 @@ class PageCheck {
     bounds: KeyBounds,
   ): void {
     if (key.length > KEY_BYTES_MAX) this.problem(page, `the key of element ${index} is too long`);
+    const count = this.problems.length;
     if (previous !== undefined && compareBytes(previous, key) >= 0) {
       this.problem(page, `the key of element ${index} is not after the one before it`);
     }
@@ -215,6 +229,7 @@ class PageCheck {
     if (bounds.hi !== undefined && compareBytes(key, bounds.hi) >= 0) {
       this.problem(page, `the key of element ${index} is not before the following key in the parent`);
     }
+    this.disorder ??= this.problems[count];
   }
 
   private checkStoredFreeList(meta: Meta, page: number): void {
