@@ -100,6 +100,11 @@ export class SliceScheduler<Task> {
     if (this.length > 0) this.requestTurn();
   }
 
+  /** Removes the tasks for which `isWanted` returns false. */
+  keep(isWanted: (task: Task) => boolean): void {
+    this.tasks.keep(isWanted);
+  }
+
   takeAll(): readonly Task[] {
     return this.tasks.takeAll();
   }

@@ -165,3 +165,14 @@ test("a suspended read that was canceled is released at once, without a turn", (
   queue.resume(read);
   assert.equal(read.close.mock.callCount(), 1);
 });
+
+test("reads that are canceled while they wait for a slice are released together", (t) => {
+  const queue = new ReadQueue(() => {});
+  const close = t.mock.fn();
+  const reads = Array.from({ length: 100 }, () => Object.assign(new PagedRead([], new Set()), { close }));
+  for (const read of reads) queue.resume(read);
+  for (const read of reads.slice(1)) Object.assign(read, { gone: true });
+  queue.releaseCanceled();
+  queue.onTurn();
+  assert.deepEqual([close.mock.callCount(), reads[0]!.isDone], [99, true]);
+});

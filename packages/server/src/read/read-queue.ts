@@ -108,8 +108,17 @@ export class ReadQueue {
     if (this.admission.hasDue) this.onMore();
   }
 
+  /** The requests of canceled reads no longer count toward any client's memory. */
   releaseCanceled(): void {
     this.admission.releaseCanceled();
+    const canceled: Read[] = [];
+    const isWanted = (read: Read) => {
+      if (read.gone) canceled.push(read);
+      return !read.gone;
+    };
+    this.sliced.keep(isWanted);
+    this.late.keep(isWanted);
+    for (const read of canceled) this.run(read);
   }
 
   /** Continues a read in the next turn. */
