@@ -92,8 +92,11 @@ export class Site {
       bug: undefined,
       token,
     });
-    for (const member of this.cluster.members)
+    for (const member of this.cluster.members) {
       member.onBoot = (running) => this.attachBackup(member, running);
+      // The cluster restarts a member after a full disk by itself, which would bypass the repair.
+      member.beforeBoot = () => !this.beforeDamage.has(member);
+    }
   }
 
   get members(): readonly ClusterMember[] {
