@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { DELETE, KEEP, type Leadership, LeaseLostError, RequestError } from "@etcd-ts/client";
+import { DELETE, KEEP, type Leadership, LeaseLostError, type Lock, RequestError } from "@etcd-ts/client";
 import { FaultyProxy, until } from "@etcd-ts/harness";
 import { abortReason, clientOf, next } from "../fixtures/client-fixtures.ts";
 import { startEmbedded } from "../fixtures/embedded.ts";
@@ -67,9 +67,41 @@ test("the client's helpers", async (t) => {
         election.run("a", () => {}, { ttlSeconds: 1e10 }),
         { reason: "leaseTtlTooLarge" },
       );
-      await Promise.all(["a", "b"].map((name) => election.run(name, () => etcd.close())));
+      await Promise.all(["a", "b"].map((name) => election.run(name, () => etcd.close({ timeoutMs: 1 }))));
     },
   );
+
+  for (const way of ["withLock", "run"] as const)
+    await run(
+      `close keeps the lock of ${way} until its callback has ended, even beyond its timeout`,
+      async (t) => {
+        const etcd = await clientOf(t, clientUrl);
+        let held: { lock: Lock; end: () => void } | undefined;
+        const body = (lock: Lock) => new Promise<void>((end) => (held = { lock, end }));
+        const working = way === "run" ? etcd.election("l").run("a", body) : etcd.withLock("l", body);
+        const watching = etcd.watch({ key: "none" }).next();
+        await until(() => held !== undefined);
+        const { lock, end } = held!;
+        await etcd.close({ timeoutMs: 1 });
+        assert.deepEqual([lock.signal.aborted, (await watching).done], [true, true]);
+        assert.ok((await etcd.txn().check(lock).put("flushed", "").commit()).succeeded);
+        assert.equal(await direct.tryLock("l"), undefined);
+        end();
+        await Promise.all([working, etcd.close()]);
+        assert.equal(await direct.count({ prefix: "l/" }), 0);
+        await assert.rejects(etcd.get("any"), /closed/);
+      },
+    );
+
+  await run("close leaves a lock without a callback to expire, and removes a waiter", async (t) => {
+    const etcd = await clientOf(t, clientUrl);
+    const lock = await etcd.lock("l");
+    const waiting = assert.rejects(etcd.lock("l"), /closed/);
+    await until(async () => (await direct.count()) === 2);
+    await Promise.all([etcd.close(), waiting]);
+    const keys = (await direct.keys().toArray()).map(({ fullKey }) => fullKey);
+    assert.deepEqual([lock.signal.aborted, keys], [true, [lock.fullKey]]);
+  });
 
   await run("a registration repairs its key, and ends with its client", async (t) => {
     const { etcd, duringOutage } = await unreliable(t);

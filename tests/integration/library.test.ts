@@ -164,7 +164,7 @@ test("errors and sessions pass between the library's client and another copy", a
   for (const type of [Subclass, client.RequestError])
     assert.ok(!(new library.LeaseLostError(1n, "") instanceof type));
   await using other = await client.connect({ endpoints: server.endpoints });
-  await etcd.lock("l", { session: await other.session() });
+  await etcd.put("k", "", { lease: await other.session() });
 });
 
 test("a member starts in a program that runs under `node --watch`", async () => {

@@ -23,7 +23,7 @@ import {
   type Rule,
   type Rules,
 } from "./runtime/arguments.ts";
-import { noop, sleep } from "./runtime/timers.ts";
+import { noop, sleep, waitFor } from "./runtime/timers.ts";
 import { Store } from "./store.ts";
 
 /** The options that every transport accepts. */
@@ -87,6 +87,7 @@ export class Etcd extends Store<string> {
   readonly maintenance: Maintenance;
   /** Every RPC with its protocol messages, as in `etcd.raw.kv.range({ key })`. */
   readonly raw: RawApi;
+  private closing: Promise<void> | undefined;
 
   /** @internal */
   constructor(client: RpcClient) {
@@ -133,12 +134,20 @@ export class Etcd extends Store<string> {
   }
 
   /**
-   * Releases all sessions and locks, ends all watches, rejects requests in flight, and closes the
-   * connections. Afterwards nothing keeps the process alive. Never rejects.
+   * Aborts the signals of all locks, and ends watches and registrations. When the callbacks of
+   * `withLock` and `run` have ended, it closes the sessions, rejects requests in flight, and closes
+   * the connections. Afterwards nothing keeps the process alive. A lock from `lock` or `campaign`
+   * that was not released expires after its TTL, since its holder may still work.
+   *
+   * Resolves after `timeoutMs` at the latest (default: 10000), so a callback can await it too. The
+   * rest then continues in the background, and each callback keeps its lock until it ends.
    */
-  async close(): Promise<void> {
-    await this.sessions.close();
-    this.keyspace.client.close();
+  async close(options: { readonly timeoutMs?: number | undefined } = {}): Promise<void> {
+    const { client } = this.keyspace;
+    const { timeoutMs = TIMEOUT_MS } = checkOptions(options, { timeoutMs: DURATION });
+    client.drain();
+    this.closing ??= this.sessions.close().then(() => client.close());
+    await waitFor(this.closing, timeoutMs);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

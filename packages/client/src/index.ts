@@ -19,5 +19,5 @@ export { rawApi } from "./rpc/raw-api.ts";
 export { errorText, isUnsent } from "./rpc/request-error.ts";
 export { callKind, isMemberFault, isRead, isTransient } from "./rpc/retry-policy.ts";
 export { RpcClient } from "./rpc/rpc-client.ts";
-export { onAbort, startTimer } from "./runtime/timers.ts";
+export { nowMs, onAbort, startTimer } from "./runtime/timers.ts";
 export { ResumableWatch } from "./watch/resumable-watch.ts";

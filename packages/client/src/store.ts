@@ -276,13 +276,13 @@ export class Store<V> {
    * locks.
    */
   async lock(name: Key, options: LockOptions = {}): Promise<Lock> {
-    const claim = { name, value: EMPTY_BYTES, waits: true };
+    const claim = { name, value: EMPTY_BYTES, waits: true, holder: "handle" } as const;
     return new Lock((await acquire(this.keyspace, this.sessions, claim, options))!);
   }
 
   /** Acquires a lock if it is free. Returns undefined otherwise. */
   async tryLock(name: Key, options: LockOptions = {}): Promise<Lock | undefined> {
-    const claim = { name, value: EMPTY_BYTES, waits: false };
+    const claim = { name, value: EMPTY_BYTES, waits: false, holder: "handle" } as const;
     const ownership = await acquire(this.keyspace, this.sessions, claim, options);
     return ownership && new Lock(ownership);
   }
@@ -294,7 +294,8 @@ export class Store<V> {
     options: LockOptions = {},
   ): Promise<Result> {
     check("the callback", body, FUNCTION);
-    return await whileHolding(await this.lock(name, options), body);
+    const claim = { name, value: EMPTY_BYTES, waits: true, holder: "callback" } as const;
+    return await whileHolding(new Lock((await acquire(this.keyspace, this.sessions, claim, options))!), body);
   }
 
   /** The election of this name. Its candidates publish values of this store's type. */

@@ -8,7 +8,7 @@ import { once } from "node:events";
 import { hostname } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { HERE, type Logger, utf8Bytes, utf8String } from "@etcd-ts/base";
-import { errorText, type KeepAlive, keepGranted, prefixEnd, type RpcClient } from "@etcd-ts/client";
+import { errorText, type KeepAlive, keepGranted, nowMs, prefixEnd, type RpcClient } from "@etcd-ts/client";
 import { createMember, decodeKeyValue, KVService, LeaseService, type Member } from "@etcd-ts/proto";
 import type { GrpcProxyFlags } from "./flags.ts";
 
@@ -25,7 +25,7 @@ export async function register(client: RpcClient, flags: GrpcProxyFlags, logger:
   for (;;) {
     let lease: KeepAlive | undefined;
     try {
-      const sentMs = performance.now();
+      const sentMs = nowMs();
       lease = await keepGranted(
         client,
         await client.unary(LeaseService.methods.leaseGrant, { ttl }, TIMEOUT),

@@ -3,7 +3,9 @@
  * of "Tested failures" in the client's README. `CLIENT_OUTAGE_SECONDS` lengthens scenario 11.
  */
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
 import dns from "node:dns/promises";
+import { once } from "node:events";
 import { cpSync, renameSync, rmSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { describe, type TestContext, test } from "node:test";
@@ -18,6 +20,7 @@ import {
   LONG_TIMEOUTS,
   Member,
   mustRun,
+  ours,
   ROOT,
   until,
 } from "@etcd-ts/harness";
@@ -39,8 +42,8 @@ const queued = (etcd: Etcd, name: string, count: number) =>
   until(async () => (await etcd.count({ prefix: `${name}/` })) === count);
 
 /** Runs a program in a process of its own, which must exit by itself. */
-function runProgram({ clientUrl }: Member, body: string): Promise<string> {
-  const source = `import { connect } from "@etcd-ts/client";
+function runProgram({ clientUrl }: Member, body: string, beforeImport = ""): Promise<string> {
+  const source = `${beforeImport} const { connect } = await import("@etcd-ts/client");
     const etcd = await connect({ endpoints: "${clientUrl}", timeoutMs: 60000 }); ${body}`;
   return mustRun(process.execPath, [...process.execArgv, "--input-type=module", "-e", source], { cwd: ROOT });
 }
@@ -178,6 +181,22 @@ async function lockScenarios(t: TestContext, program: string, etcdctl: string): 
     assert.equal(await runProgram(member, body), "true false\n");
   });
 
+  await t.test(
+    "9: a holder learns at once of a suspend beyond its TTL, and ignores a step back",
+    async () => {
+      // During a suspend, only the wall clock advances.
+      const before = "const { now } = Date; let stepMs = 0; Date.now = () => now() + stepMs;";
+      const body = `const { signal } = await etcd.lock("suspended", { ttlSeconds: 3600 });
+      stepMs = -1e7;
+      await etcd.withLock("other", () => console.log(signal.aborted));
+      stepMs += 3600_000;
+      await new Promise((resolve) => signal.addEventListener("abort", resolve));
+      console.log(signal.reason.name);
+      await etcd.close();`;
+      assert.equal(await runProgram(member, body, before), "false\nLeaseLostError\n");
+    },
+  );
+
   await t.test("10: a waiting candidate that loses its lease fails at once", async (t) => {
     const etcd = await clientOf(t, member.clientUrl);
     const leader = await etcd.election("10").campaign("a");
@@ -188,20 +207,43 @@ async function lockScenarios(t: TestContext, program: string, etcdctl: string): 
     await failed;
   });
 
-  await t.test("13: a lock excludes etcdctl, the Lock service and its own session", async (t) => {
+  await t.test("etcdctl keeps its lock under a running command, whatever signals it gets", async (t) => {
     const etcd = await clientOf(t, member.clientUrl);
-    const session = await etcd.session();
-    const lock = await etcd.lock("13", { session });
-    assert.equal(await etcd.tryLock("13", { session }), undefined);
+    const script = `process.on("SIGHUP", () => console.log("hangup")).on("SIGQUIT", () => process.exit(7));
+      console.log("running"); setTimeout(() => {}, 60000);`;
     const flags = [...LONG_TIMEOUTS, `--endpoints=${member.clientUrl}`];
-    const other = mustRun(etcdctl, [...flags, "lock", "13", "printenv", "ETCD_LOCK_REV"]);
-    await queued(etcd, "13", 2);
-    const { revision } = await etcd.put("elsewhere", "");
-    await lock.release();
-    assert.ok(Number(await other) > revision);
-    await etcd.raw.lock.lock({ name: Buffer.from("13"), lease: session.id });
-    assert.equal(await etcd.tryLock("13"), undefined);
+    const child = spawn(ours("etcdctl"), [...flags, "lock", "signals", "--", process.execPath, "-e", script]);
+    t.after(() => child.kill("SIGKILL"));
+    const exit = once(child, "exit");
+    await once(child.stdout, "data");
+    for (const signal of ["SIGINT", "SIGINT", "SIGTERM", "SIGTERM", "SIGUSR2", "SIGALRM"] as const) {
+      child.kill(signal);
+      child.kill("SIGHUP");
+      assert.equal(String(await Promise.race([once(child.stdout, "data"), exit])), "hangup\n", signal);
+    }
+    assert.equal(await etcd.tryLock("signals"), undefined);
+    child.kill("SIGQUIT");
+    assert.deepEqual([await exit, await etcd.count({ prefix: "signals/" })], [[7, null], 0]);
   });
+
+  await t.test(
+    "13: a lock excludes etcdctl, the Lock service and its own client, and their tokens rise",
+    async (t) => {
+      const etcd = await clientOf(t, member.clientUrl);
+      const session = await etcd.session();
+      const lock = await etcd.lock("13");
+      assert.equal(await etcd.tryLock("13"), undefined);
+      const flags = [...LONG_TIMEOUTS, `--endpoints=${member.clientUrl}`];
+      const other = mustRun(etcdctl, [...flags, "lock", "13", "printenv", "ETCD_LOCK_REV"]);
+      await queued(etcd, "13", 2);
+      const last = etcd.withLock("13", ({ fencingToken }) => fencingToken);
+      await queued(etcd, "13", 3);
+      await lock.release();
+      assert.ok(lock.fencingToken < Number(await other) && Number(await other) < (await last));
+      await etcd.raw.lock.lock({ name: Buffer.from("13"), lease: session.id });
+      assert.equal(await etcd.tryLock("13"), undefined);
+    },
+  );
 }
 
 async function callScenarios(t: TestContext, program: string): Promise<void> {

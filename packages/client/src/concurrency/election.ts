@@ -11,7 +11,7 @@ import type { RequestOptions } from "../rpc/rpc-client.ts";
 import { check, checkOptions, FUNCTION, REQUEST_RULES, RUN_RULES, SIGNAL } from "../runtime/arguments.ts";
 import { childController, onAbort } from "../runtime/timers.ts";
 import { type Subscription, subscribe } from "../watch/subscription.ts";
-import { acquire, Lock, type LockOptions, type Ownership, whileHolding } from "./lock.ts";
+import { acquire, type Claim, Lock, type LockOptions, type Ownership, whileHolding } from "./lock.ts";
 import { WaitQueue } from "./wait-queue.ts";
 
 /** A won election. `release` resigns. */
@@ -51,7 +51,11 @@ export class Election<V> {
    * `LeaseLostError` if the candidate's lease ends while it waits.
    */
   async campaign(value: V, options: LockOptions = {}): Promise<Leadership<V>> {
-    const claim = { name: this.name, value: this.keyspace.value(value), waits: true };
+    return await this.win(value, "handle", options);
+  }
+
+  private async win(value: V, holder: Claim["holder"], options: LockOptions): Promise<Leadership<V>> {
+    const claim = { name: this.name, value: this.keyspace.value(value), waits: true, holder };
     return new Leadership((await acquire(this.keyspace, this.sessions, claim, options))!, this.keyspace);
   }
 
@@ -62,7 +66,7 @@ export class Election<V> {
     options: LockOptions = {},
   ): Promise<Result> {
     check("the callback", body, FUNCTION);
-    return await whileHolding(await this.campaign(value, options), body);
+    return await whileHolding(await this.win(value, "callback", options), body);
   }
 
   /**
@@ -76,7 +80,7 @@ export class Election<V> {
   async run(value: V, body: (leadership: Leadership<V>) => unknown, options: RunOptions = {}): Promise<void> {
     check("the callback", body, FUNCTION);
     const { ttlSeconds } = checkOptions(options, RUN_RULES);
-    const running = childController(this.sessions.closed, options.signal);
+    const running = childController(this.keyspace.client.draining, options.signal);
     const { signal } = running;
     const lead = (leadership: Leadership<V>) => {
       // The lease is renewed until `body` has ended, so that no successor overlaps with it.
@@ -115,7 +119,7 @@ export class Election<V> {
   observe(options: { readonly signal?: AbortSignal | undefined } = {}): Subscription<Entry<V> | undefined> {
     const { keyspace, queue } = this;
     checkOptions(options, { signal: SIGNAL });
-    return subscribe(keyspace.client.closed, options.signal, async function* (signal) {
+    return subscribe(keyspace.client.draining, options.signal, async function* (signal) {
       for await (const { kvs } of queue.owners(signal)) yield [keyspace.maybeEntry(kvs[0])];
     });
   }

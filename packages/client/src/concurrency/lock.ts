@@ -7,18 +7,17 @@
 import { decodeKeyValue, ERRORS } from "@etcd-ts/proto";
 import type { Key, KeyInfo, Keyspace } from "../kv/keyspace.ts";
 import { LeaseLostError } from "../lease/keep-alive.ts";
-import { lossBehind, Session, type SessionRegistry } from "../lease/session.ts";
+import { lossBehind, type Session, type SessionRegistry } from "../lease/session.ts";
 import { RequestError } from "../rpc/request-error.ts";
+import type { RpcClient } from "../rpc/rpc-client.ts";
 import { checkOptions, POSITIVE, REQUEST_RULES, type Rules } from "../runtime/arguments.ts";
 import { childController, onAbort, startTimer, waitFor } from "../runtime/timers.ts";
 import { WaitQueue } from "./wait-queue.ts";
 
 /** The options of a lock or a campaign. */
 export interface LockOptions {
-  /** How long others wait if this process dies. Default: the session's TTL, or else 30. */
+  /** How long others wait if this process dies. Default: 30. */
   readonly ttlSeconds?: number | undefined;
-  /** Gives the lock up when this session is closed or lost. */
-  readonly session?: Session | undefined;
   /** The limit for the whole wait. Default: none, but the client's limit to reach the cluster. */
   readonly timeoutMs?: number | undefined;
   /** Cancels the wait, which rejects with the signal's reason. It does not affect a held lock. */
@@ -32,15 +31,21 @@ const MONITOR_DELAY_MS = 100;
  */
 const CLEANUP_WAIT_MS = 250;
 
-const LOCK_RULES: Rules = {
-  ...REQUEST_RULES,
-  ttlSeconds: POSITIVE,
-  session: ["a session", (value) => value instanceof Session],
-};
+const LOCK_RULES: Rules = { ...REQUEST_RULES, ttlSeconds: POSITIVE };
+
+export interface Claim {
+  readonly name: Key;
+  readonly value: Uint8Array;
+  readonly waits: boolean;
+  readonly holder: NonNullable<Session["holder"]>;
+}
 
 export interface Ownership {
+  readonly client: RpcClient;
   readonly session: Session;
   readonly info: KeyInfo;
+  /** The revision of the read that showed it. */
+  readonly revision: number;
 }
 
 /**
@@ -50,25 +55,34 @@ export interface Ownership {
 export class Lock {
   /** The key that represents the lock, including the namespace. */
   readonly fullKey: Key;
-  /** Higher for each later holder: the revision that created the key. */
+  /** The revision that created the key. */
+  readonly createRevision: number;
+  /**
+   * Higher for each later holder: the revision at which the lock was won. It is comparable with
+   * `ETCD_LOCK_REV` of `etcdctl lock`, and with `Mutex.Header().Revision` in Go.
+   */
   readonly fencingToken: number;
   /** The ID of the lock's lease. Keys attached to it are deleted together with the lock. */
   readonly lease: bigint;
   private readonly session: Session;
   private readonly ending: AbortController;
-  /** Whether the holder itself ended the lock, and not its session or client. */
+  /** Whether the holder itself ended the lock, and not its client. */
   private isReleased = false;
 
   /** @internal */
-  constructor({ session, info }: Ownership) {
+  constructor({ client, session, info, revision }: Ownership) {
     this.fullKey = info.fullKey;
-    this.fencingToken = info.createRevision;
+    this.createRevision = info.createRevision;
+    this.fencingToken = revision;
     this.lease = session.id;
     this.session = session;
-    this.ending = childController(session.signal);
+    this.ending = childController(session.signal, client.draining);
   }
 
-  /** Aborts on release, or with a `LeaseLostError` if the lease ends or the key is deleted. */
+  /**
+   * Aborts on release, when the client begins to close, or with a `LeaseLostError` if the lease ends
+   * or the key is deleted.
+   */
   get signal(): AbortSignal {
     // Reading the session's signal checks the deadline of the lease.
     void this.session.signal;
@@ -93,7 +107,7 @@ export class Lock {
   throwIfLost(cause?: unknown): void {
     const loss = lossBehind(this.session.signal, cause);
     if (loss !== undefined) throw loss;
-    if (!this.isReleased) throw new LeaseLostError(this.lease, "ended with its session or client", cause);
+    if (!this.isReleased) throw new LeaseLostError(this.lease, "ended with its client", cause);
     if (this.session.wasMissing) throw new LeaseLostError(this.lease, "has expired or was revoked", cause);
   }
 
@@ -106,22 +120,20 @@ export class Lock {
 export async function acquire<V>(
   keyspace: Keyspace<V>,
   sessions: SessionRegistry,
-  { name, value, waits }: { readonly name: Key; readonly value: Uint8Array; readonly waits: boolean },
+  { name, value, waits, holder }: Claim,
   options: LockOptions,
 ): Promise<Ownership | undefined> {
-  const { session: parent, timeoutMs = Number.POSITIVE_INFINITY } = checkOptions(options, LOCK_RULES);
+  const { ttlSeconds, timeoutMs = Number.POSITIVE_INFINITY } = checkOptions(options, LOCK_RULES);
   const queue = new WaitQueue(keyspace.client, keyspace.key(name));
-  const wait = childController(options.signal, parent?.signal, sessions.closed);
+  const wait = childController(options.signal, keyspace.client.draining);
   const { signal } = wait;
   const timeOut = () => wait.abort(new RequestError(ERRORS.contextDeadlineExceeded, false, "not-applied"));
   onAbort(signal, startTimer(timeoutMs, timeOut));
   let session: Session | undefined;
   try {
-    const ttlSeconds = options.ttlSeconds ?? parent?.ttlSeconds;
     session = await sessions.open({ ttlSeconds, signal, timeoutMs: options.timeoutMs });
     const { id, keepAlive } = session;
     onAbort(keepAlive.signal, () => wait.abort(keepAlive.signal.reason));
-    if (parent !== undefined) closeWith(parent, session);
     const ticket = await queue.join(id, value, signal);
     if (!waits && (await queue.predecessor(ticket, signal)).kvs.length > 0) {
       await session.close();
@@ -136,7 +148,9 @@ export async function acquire<V>(
     if (own === undefined) lose();
     keepAlive.signal.throwIfAborted();
     signal.throwIfAborted();
-    return { session, info: keyspace.info(decodeKeyValue(own!.kvs[0]!)) };
+    session.holder = holder;
+    const info = keyspace.info(decodeKeyValue(own!.kvs[0]!));
+    return { client: keyspace.client, session, info, revision: own!.header!.revision };
   } catch (error) {
     const reason: unknown = signal.aborted ? signal.reason : error;
     if (session !== undefined) await waitFor(session.close(), CLEANUP_WAIT_MS);
@@ -144,14 +158,6 @@ export async function acquire<V>(
   } finally {
     wait.abort();
   }
-}
-
-function closeWith(parent: Session, child: Session): void {
-  const detach = onAbort(parent.signal, () => {
-    child.keepAlive.stop(parent.signal.reason);
-    void child.close();
-  });
-  onAbort(child.signal, detach);
 }
 
 /**
@@ -164,6 +170,7 @@ export async function whileHolding<L extends Lock, Result>(
 ): Promise<Result> {
   let failure: unknown;
   try {
+    lock.signal.throwIfAborted();
     return await body(lock);
   } catch (error) {
     failure = error;

@@ -101,7 +101,7 @@ export function watch<V>(keyspace: Keyspace<V>, options: WatchOptions): Watcher<
   const range = rangeOf(keyspace, options);
   const position: Position = { revision: undefined };
   let ready!: Promise<void>;
-  const subscription = subscribe(client.closed, options.signal, (signal) => {
+  const subscription = subscribe(client.draining, options.signal, (signal) => {
     // The creation response cannot define "now": it may be lost, or come from a lagging member.
     const header = currentHeader(client, range.key, signal).then((current) => {
       const { fromRevision = current.revision + 1, allowFuture } = options;
@@ -126,7 +126,7 @@ export function watch<V>(keyspace: Keyspace<V>, options: WatchOptions): Watcher<
 export function follow<V>(keyspace: Keyspace<V>, options: FollowOptions): Subscription<Reset<V> | Change<V>> {
   const { client } = keyspace;
   const range = rangeOf(keyspace, options);
-  return subscribe<Reset<V> | Change<V>>(client.closed, options.signal, async function* (signal) {
+  return subscribe<Reset<V> | Change<V>>(client.draining, options.signal, async function* (signal) {
     for (let failures = 0; ; failures++) {
       try {
         const entries: Entry<V>[] = [];

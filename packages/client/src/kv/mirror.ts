@@ -46,7 +46,7 @@ export class Mirror<V> implements Iterable<Entry<V>> {
     this.keyspace = keyspace;
     this.range = keyspace.range(options);
     this.options = options;
-    this.controller = childController(keyspace.client.closed, options.signal);
+    this.controller = childController(keyspace.client.draining, options.signal);
     this.signal = this.controller.signal;
   }
 

@@ -23,7 +23,10 @@ export interface UpdateOptions extends RequestOptions {
 
 const UPDATE_RULES: Rules = {
   ...REQUEST_RULES,
-  lock: ["a lock or a leadership", (v) => isObject(v) && POSITIVE[1](v.fencingToken)],
+  lock: [
+    "a lock or a leadership",
+    (v) => isObject(v) && POSITIVE[1](v.fencingToken) && POSITIVE[1](v.createRevision),
+  ],
 };
 
 /** One call of `update` or `stm`. */
@@ -45,7 +48,7 @@ export class OptimisticWrite {
     const request = { compare, success, failure: [] as RequestOp[] };
     if (lock !== undefined) {
       const key = typeof lock.fullKey === "string" ? utf8Bytes(lock.fullKey) : lock.fullKey;
-      request.compare = [...compare, comparison(key, "createRevision", "==", lock.fencingToken)];
+      request.compare = [...compare, comparison(key, "createRevision", "==", lock.createRevision)];
       // Tells a lost lock from a conflict, and makes a transaction without writes linearizable.
       request.failure = [{ case: "requestRange", value: createRangeRequest({ key }) }];
     }
@@ -53,7 +56,7 @@ export class OptimisticWrite {
     if (response.succeeded) return response.header!.revision;
     const [read] = response.responses;
     const held = read?.case === "responseRange" ? read.value.kvs[0] : undefined;
-    if (lock !== undefined && (held && decodeKeyValue(held).createRevision) !== lock.fencingToken)
+    if (lock !== undefined && (held && decodeKeyValue(held).createRevision) !== lock.createRevision)
       throw new LeaseLostError(lock.lease, "no longer holds its key");
     return undefined;
   }

@@ -45,7 +45,7 @@ import {
 /** An entry that must be unchanged, or a lock or leadership that must still be held. */
 export type Guard =
   | { readonly fullKey: Key; readonly modRevision: number }
-  | { readonly fullKey: Key; readonly fencingToken: number };
+  | { readonly fullKey: Key; readonly createRevision: number; readonly fencingToken: number };
 
 /** What a transaction can compare. For an absent key, numbers are 0 and `value` never matches. */
 export interface Comparable<V> {
@@ -94,7 +94,10 @@ const OPERATORS = {
 
 const GUARD: Rule = [
   "an entry, a lock or a leadership (for a missing key, use ifAbsent)",
-  (v) => isObject(v) && TEXT_OR_BYTES[1](v.fullKey) && POSITIVE[1](v.fencingToken ?? v.modRevision),
+  (v) =>
+    isObject(v) &&
+    TEXT_OR_BYTES[1](v.fullKey) &&
+    POSITIVE[1]("fencingToken" in v ? v.createRevision : v.modRevision),
 ];
 
 /**
@@ -123,7 +126,7 @@ export class Transaction<V, Success extends unknown[] = [], Failure extends unkn
       const key = typeof fullKey === "string" ? utf8Bytes(fullKey) : fullKey;
       this.plan.compare.push(
         "fencingToken" in guard
-          ? comparison(key, "createRevision", "==", guard.fencingToken)
+          ? comparison(key, "createRevision", "==", guard.createRevision)
           : comparison(key, "modRevision", "==", guard.modRevision),
       );
     }

@@ -60,6 +60,8 @@ interface Renewal {
 
 /** The rest is a margin for late timers and for clocks that run at different rates. */
 const TRUSTED_FRACTION = 0.95;
+/** Timers stand still during a suspend, so one timer for the deadline would be late by its length. */
+const DEADLINE_CHECK_MS = 250;
 const RENEWAL_TIMEOUT_MS_MAX = 10_000;
 /** Sharing an older probe saves requests, but shortens the time that a renewal proves. */
 const PROBE_AGE_TTL_FRACTION = 0.1;
@@ -124,7 +126,13 @@ export class KeepAlive {
     this.deadlineMs = fromMs + ttlMs * TRUSTED_FRACTION;
     this.lastError = undefined;
     this.cancelTimer();
-    this.cancelTimer = startTimer(this.deadlineMs - nowMs(), () => this.expire());
+    this.checkDeadlineLater();
+  }
+
+  private checkDeadlineLater(): void {
+    this.cancelTimer = startTimer(Math.min(this.deadlineMs - nowMs(), DEADLINE_CHECK_MS), () => {
+      if (!this.signal.aborted) this.checkDeadlineLater();
+    });
   }
 
   private expire(): void {
@@ -132,7 +140,7 @@ export class KeepAlive {
   }
 }
 
-/** Starts renewing a lease whose grant was requested at `sentMs` on the monotonic clock. */
+/** Starts renewing a lease whose grant was requested at `sentMs` of {@link nowMs}. */
 export async function keepGranted(
   client: RpcClient,
   { id, ttl }: { readonly id: bigint; readonly ttl: number },

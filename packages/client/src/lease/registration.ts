@@ -55,7 +55,7 @@ export class Registration<V> {
     this.keyspace = keyspace;
     this.key = keyspace.key(key);
     this.value = keyspace.value(value);
-    this.controller = childController(sessions.closed, options.signal);
+    this.controller = childController(keyspace.client.draining, options.signal);
     this.signal = this.controller.signal;
     onAbort(this.signal, () => void this.close());
     const attempt = () => this.register(sessions, options.ttlSeconds);

@@ -1,10 +1,10 @@
 /** Sessions: leases that the client renews, and revokes when they or the client are closed. */
 
+import { assert } from "@etcd-ts/base";
 import { LeaseService } from "@etcd-ts/proto";
-import { CLIENT_CLOSED, hasReason, RequestError } from "../rpc/request-error.ts";
+import { hasReason, RequestError } from "../rpc/request-error.ts";
 import type { RequestOptions, RpcClient } from "../rpc/rpc-client.ts";
-import { brand } from "../runtime/brand.ts";
-import { nowMs, onAbort } from "../runtime/timers.ts";
+import { nowMs, onAbort, sleep } from "../runtime/timers.ts";
 import { type KeepAlive, keepGranted, LeaseLostError } from "./keep-alive.ts";
 import { Revoker } from "./revoker.ts";
 
@@ -18,10 +18,6 @@ const TTL_SECONDS = 30;
 
 /** A lease that is renewed in the background. Pass it as the `lease` of a put. */
 export class Session {
-  static {
-    brand(Session, "Session");
-  }
-
   /** The ID of the lease. */
   readonly id: bigint;
   /** The same ID, under the name that locks and entries use. */
@@ -32,6 +28,8 @@ export class Session {
   readonly keepAlive: KeepAlive;
   /** @internal Set by `close` if the lease had already ended on the server. */
   wasMissing = false;
+  /** @internal Set when the lease holds a lock: whether a callback shows the end of its work. */
+  holder: "callback" | "handle" | undefined;
   private readonly revoke: () => Promise<boolean>;
   private closing: Promise<void> | undefined;
 
@@ -78,16 +76,12 @@ export function lossBehind({ reason }: AbortSignal, thrown: unknown): LeaseLostE
 
 /** The open sessions of a client. */
 export class SessionRegistry {
-  /** Aborts when the client begins to close, before its sessions end. */
-  readonly closed: AbortSignal;
   readonly revoker: Revoker;
   private readonly client: RpcClient;
   private readonly sessions = new Set<Session>();
-  private readonly closing = new AbortController();
 
   constructor(client: RpcClient) {
     this.client = client;
-    this.closed = this.closing.signal;
     this.revoker = new Revoker(client);
   }
 
@@ -100,9 +94,9 @@ export class SessionRegistry {
       throw error;
     });
     const session = new Session(keepAlive, grant.ttl, revoke);
-    if (this.closed.aborted) {
+    if (this.client.draining.aborted) {
       await session.close();
-      throw this.closed.reason;
+      throw this.client.draining.reason;
     }
     this.sessions.add(session);
     onAbort(session.signal, () => this.sessions.delete(session));
@@ -127,9 +121,15 @@ export class SessionRegistry {
       if (session.id === id) session.keepAlive.stop(new LeaseLostError(id, "has expired or was revoked"));
   }
 
+  /** Ends all sessions, but releases no lock whose holder may still work. */
   async close(): Promise<void> {
-    this.closing.abort(new RequestError(CLIENT_CLOSED, true));
-    for (const session of this.sessions) void session.close();
+    assert(this.client.draining.aborted, "no lock is acquired any more, and every holder was told");
+    // A callback's session ends with its release, or with its loss.
+    for (const { holder, signal } of this.sessions)
+      if (holder === "callback") await sleep(Number.POSITIVE_INFINITY, signal);
+    for (const session of this.sessions)
+      if (session.holder === undefined) void session.close();
+      else session.keepAlive.stop();
     await this.revoker.settle();
   }
 }

@@ -134,10 +134,13 @@ export class RpcClient {
   readonly monitor: MemberMonitor;
   /** Aborts when the client is closed. */
   readonly closed: AbortSignal;
+  /** Aborts when the client begins to close. Calls still work, but nothing that lasts may go on. */
+  readonly draining: AbortSignal;
   /** The token that new calls carry. */
   token: string | undefined;
   private readonly options: RpcClientOptions;
   private readonly closing = new AbortController();
+  private readonly drainer = new AbortController();
   private readonly credentials: Credentials | RotatingCredentials | undefined;
   private needsLogin: boolean;
   private login: Promise<void> | undefined;
@@ -147,6 +150,7 @@ export class RpcClient {
     this.pool = new EndpointPool(options.endpoints, options.channel, () => this.monitor.wake());
     this.monitor = new MemberMonitor(this, options.probeIntervalMs);
     this.closed = this.closing.signal;
+    this.draining = this.drainer.signal;
     this.token = options.token;
     this.needsLogin = options.credentials !== undefined && options.token === undefined;
     const { credentials, loginTimeoutMs = LOGIN_TIMEOUT_MS } = options;
@@ -259,8 +263,13 @@ export class RpcClient {
     throw new RequestError(signal?.aborted ? ERRORS.contextCanceled : ERRORS.contextDeadlineExceeded, true);
   }
 
+  drain(): void {
+    this.drainer.abort(new RequestError(CLIENT_CLOSED, true));
+  }
+
   /** Cancels all calls. Later calls fail. */
   close(): void {
+    this.drain();
     this.closing.abort(new RequestError(CLIENT_CLOSED, true));
     this.pool.close();
   }

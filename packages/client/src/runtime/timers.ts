@@ -7,8 +7,24 @@ import { TIMER_MS_MAX } from "@etcd-ts/base";
 
 const { setTimeout, clearTimeout } = globalThis;
 
-/** Monotonic time. */
-export const nowMs: () => number = performance.now.bind(performance);
+const monotonicMs = performance.now.bind(performance);
+const wallMs = Date.now.bind(Date);
+/** Smaller differences between the two clocks come from rounding and slewing. */
+const STEP_MS_MIN = 100;
+let lastOffsetMs = wallMs() - monotonicMs();
+let skippedMs = 0;
+
+/**
+ * Time that never decreases, and includes a suspend of the machine, which the monotonic clock
+ * omits. Only the wall clock shows one, so its forward steps count too; backward steps do not.
+ */
+export function nowMs(): number {
+  const timeMs = monotonicMs();
+  const offsetMs = wallMs() - timeMs;
+  if (offsetMs - lastOffsetMs >= STEP_MS_MIN) skippedMs += offsetMs - lastOffsetMs;
+  lastOffsetMs = offsetMs;
+  return timeMs + skippedMs;
+}
 
 export function noop(): void {}
 

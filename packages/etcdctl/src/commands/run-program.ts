@@ -32,13 +32,25 @@ const SIGNALS: Readonly<Partial<Record<NodeJS.Signals, string>>> = {
 const EXIT_BY_SIGNAL = 255;
 const KILL_DELAY_MS = 5000;
 
-/** When `stop` aborts, the program gets SIGTERM, and SIGKILL 5 seconds later. */
+/** They would end etcdctl, and its lock would expire under the program. */
+const FORWARDED_SIGNALS = ["SIGHUP", "SIGQUIT", "SIGABRT", "SIGSYS", "SIGTRAP", "SIGSTKFLT"] as const;
+/** The same, but a Go program ignores these. */
+const IGNORED_SIGNALS = ["SIGUSR2", "SIGALRM", "SIGVTALRM", "SIGPROF", "SIGIO", "SIGPWR", "SIGXCPU"] as const;
+
+/**
+ * With `stop`, the program runs under a lock, and signals do not end etcdctl before it. When `stop`
+ * aborts, the program gets SIGTERM, and SIGKILL 5 seconds later.
+ */
 export function runUserProgram(
   words: readonly string[],
   variables: Readonly<Record<string, string>>,
   stop?: AbortSignal,
 ): Promise<ProgramFailure | undefined> {
   const [program, ...args] = isFound(words[0]!) ? ignoringSignals(words) : words;
+  if (stop !== undefined) {
+    for (const signal of FORWARDED_SIGNALS) process.on(signal, () => child.kill(signal));
+    for (const signal of IGNORED_SIGNALS) process.on(signal, () => {});
+  }
   const child = spawn(program!, args, {
     stdio: ["ignore", "inherit", "inherit"],
     env: { ...process.env, ...variables },

@@ -4,7 +4,7 @@
  */
 
 import { once } from "node:events";
-import { type Client, errorText, keepGranted, WaitQueue } from "@etcd-ts/client";
+import { type Client, errorText, keepGranted, nowMs, WaitQueue } from "@etcd-ts/client";
 import { CommandError, EXIT_ERROR } from "@etcd-ts/command-line";
 import { KVService, LeaseService, type RangeResponse } from "@etcd-ts/proto";
 
@@ -27,7 +27,7 @@ export async function whileOwning(
   { name, value, ttlSeconds, expiredText }: Claim,
   use: (own: RangeResponse, ended: () => Promise<void>, lost: AbortSignal) => Promise<void>,
 ): Promise<void> {
-  const sentMs = performance.now();
+  const sentMs = nowMs();
   const lease = await client
     .unary(LeaseService.methods.leaseGrant, { ttl: ttlSeconds })
     .then((grant) => keepGranted(client, grant, sentMs))
@@ -79,7 +79,7 @@ function fail(error: unknown): never {
   throw new CommandError(EXIT_ERROR, errorText(error));
 }
 
-/** Catches SIGINT and SIGTERM, so that the command can clean up. */
+/** Catches every SIGINT and SIGTERM, so that the command can clean up. */
 export class Interruption {
   /** Resolves with the first signal. */
   readonly came: Promise<void>;
@@ -88,7 +88,7 @@ export class Interruption {
   constructor() {
     this.came = new Promise((resolve) => {
       for (const name of ["SIGINT", "SIGTERM"] as const)
-        process.once(name, () => {
+        process.on(name, () => {
           this.controller.abort();
           resolve();
         });
