@@ -30,6 +30,10 @@ export interface TakenSocket {
 
 type SocketListener = Pick<GatewayStream, "onData" | "onDrain" | "onDisconnect">;
 
+/** The memory of a buffer besides its contents. Fragments take as much, but cannot be counted. */
+const CHUNK_OVERHEAD_BYTES = 200;
+const ANONYMOUS_FRAGMENTS_MAX = 64;
+
 export class GatewaySockets {
   private readonly gateway: Gateway;
   private readonly sockets: WebSocketServer;
@@ -53,7 +57,11 @@ export class GatewaySockets {
     // Handles one message or ping in each turn. A chunk of 64 KiB can contain thousands of them,
     // and other work must get a turn.
     this.sockets = new WebSocketServer({ ...options, allowSynchronousEvents: false });
-    this.anonymousSockets = new WebSocketServer({ ...options, allowSynchronousEvents: true });
+    this.anonymousSockets = new WebSocketServer({
+      ...options,
+      allowSynchronousEvents: true,
+      maxFragments: ANONYMOUS_FRAGMENTS_MAX,
+    });
   }
 
   /** `exchange` is the handshake. The upgrade is its response. */
@@ -167,7 +175,7 @@ class WebSocketTransport implements StreamTransport {
     this.account = exchange.account;
     this.reservation = new ByteReservation(exchange.account);
     // Must run before `ws` reads the bytes and reports the message that they complete.
-    socket.prependListener("data", (bytes: Buffer) => this.count(bytes.length));
+    socket.prependListener("data", (bytes: Buffer) => this.count(bytes.length + CHUNK_OVERHEAD_BYTES));
     ws.on("message", (data) => {
       this.receivedBytes = 0;
       this.count(0);

@@ -78,6 +78,11 @@ export class JsonScanner {
   private bytes: Buffer = NOTHING;
   private at = 0;
   private tokenFrom = 0;
+
+  /** The memory of the open brackets. */
+  get heldBytes(): number {
+    return 8 * this.open.length;
+  }
   private line = 1;
   /** The column of `bytes[i]` is `i - columnOrigin`. */
   private columnOrigin = -1;

@@ -54,7 +54,7 @@ export class RequestReader {
 
   /** Memory that the request uses so far. */
   get heldBytes(): number {
-    return this.token.heldBytes + this.builder.message.heldBytes;
+    return this.scanner.heldBytes + this.token.heldBytes + this.builder.message.heldBytes;
   }
 
   /**

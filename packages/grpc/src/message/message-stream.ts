@@ -8,6 +8,7 @@
 
 import { Code } from "@etcd-ts/base";
 import { readUint32, WINDOW_BYTES_MAX } from "../http2/frame.ts";
+import { appendCopy } from "../http2/held-data.ts";
 import { Http2Stream, type StreamConnection } from "../http2/stream.ts";
 import { decompress } from "./compression.ts";
 import { MESSAGE_PREFIX_BYTES, MessageAssembly } from "./message-assembly.ts";
@@ -143,11 +144,9 @@ export abstract class MessageStream extends Http2Stream {
   }
 
   private holdBack(bytes: Buffer, start: number, end: number): void {
-    const copy = Buffer.allocUnsafeSlow(end - start);
-    bytes.copy(copy, 0, start, end);
     if (this.held.length === 0) this.held = [];
-    this.held.push(copy);
-    this.connection.memory.hold(this, copy.length);
+    appendCopy(this.held, bytes.subarray(start, end));
+    this.connection.memory.hold(this, end - start);
   }
 
   private readHeld(): void {

@@ -5,6 +5,7 @@
 
 import { assert, type ByteAccount } from "@etcd-ts/base";
 import { ErrorCode } from "../http2/frame.ts";
+import { appendCopy } from "../http2/held-data.ts";
 import { Http2Stream, OPEN_ENDED_SHED_BYTES } from "../http2/stream.ts";
 import type { RequestHead } from "./request-head.ts";
 import type { CallConnection } from "./stream.ts";
@@ -138,7 +139,7 @@ export class HttpExchange extends Http2Stream implements HttpRequest {
     this.missingBytes -= end - start;
     if (this.missingBytes < 0) this.connection.resetStream(this, ErrorCode.PROTOCOL_ERROR);
     if (this.finished || end === start) return;
-    if (this.paused) this.hold(copyOf(bytes.subarray(start, end)));
+    if (this.paused) this.hold(bytes.subarray(start, end));
     else this.give(bytes.subarray(start, end));
   }
 
@@ -153,12 +154,11 @@ export class HttpExchange extends Http2Stream implements HttpRequest {
   }
 
   onUnblocked(): void {
-    const { held } = this;
-    this.held = [];
-    for (const bytes of held) {
+    if (this.held.length > 0 && !this.paused) {
+      // The handler slices the work on one long piece, but would handle many short ones at once.
+      const bytes = Buffer.concat(this.held.splice(0));
       this.connection.memory.release(this, bytes.length);
-      if (this.paused) this.hold(bytes);
-      else this.give(bytes);
+      this.give(bytes);
     }
     if (this.remoteClosed) this.onRemoteEnd();
   }
@@ -195,7 +195,7 @@ export class HttpExchange extends Http2Stream implements HttpRequest {
   }
 
   private hold(bytes: Buffer): void {
-    this.held.push(bytes);
+    appendCopy(this.held, bytes);
     this.connection.memory.hold(this, bytes.length);
   }
 

@@ -26,6 +26,8 @@ import { finishRenewal, type RenewalResult } from "./lease-renewal.ts";
  * messages are not read.
  */
 const WAITING_MAX = 1024;
+/** No budget counts these requests, and thousands of streams can wait for a forged token. */
+const ANONYMOUS_WAITING_MAX = 16;
 
 /**
  * A keep-alive stream, which serves every request in order. Leases are renewed at the end of the
@@ -57,7 +59,7 @@ export class KeepAliveCall implements StreamListener {
     const request = decodeRequest(this.call, LeaseService.methods.leaseKeepAlive, message);
     if (request === undefined) return this.onMalformed();
     this.waiting.push(request.id);
-    if (this.waiting.length >= WAITING_MAX) this.call.pause();
+    if (this.waiting.length >= this.waitingMax) this.call.pause();
     if (!this.busy) this.scheduleRenewals();
   }
 
@@ -83,8 +85,12 @@ export class KeepAliveCall implements StreamListener {
     this.readOn();
   }
 
+  private get waitingMax(): number {
+    return this.call.peer.gate?.isAnonymous ? ANONYMOUS_WAITING_MAX : WAITING_MAX;
+  }
+
   private readOn(): void {
-    if (!this.full && this.waiting.length < WAITING_MAX) this.call.resume();
+    if (!this.full && this.waiting.length < this.waitingMax) this.call.resume();
   }
 
   private scheduleRenewals(): void {

@@ -78,6 +78,11 @@ export class GateQueue {
     this.scheduler.add(this);
   }
 
+  /** Whether the time of this turn is used up. */
+  get isSpent(): boolean {
+    return this.scheduler.slice.isSpent;
+  }
+
   /** Runs `work` at once, and counts its time. */
   time<Result>(work: () => Result): Result {
     return this.scheduler.slice.time(work);

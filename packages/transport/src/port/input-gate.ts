@@ -164,9 +164,9 @@ export class InputGate implements Scheduler {
 
   // ---- steps ------------------------------------------------------------------------------------
 
-  /** Each chunk has waited already. */
+  /** Each chunk has waited already, but one chunk can resume the held input of many streams. */
   mustWait(): boolean {
-    return false;
+    return this.options.queue.isSpent;
   }
 
   time<Result>(work: () => Result): Result {
