@@ -8,7 +8,7 @@
 
 import { type Random, SeededRandom } from "@etcd-ts/base";
 import { Router } from "@etcd-ts/grpc";
-import { type CheckpointPace, visitChecked } from "@etcd-ts/mvcc";
+import { type CheckpointPace, removeCheckpoint, visitChecked } from "@etcd-ts/mvcc";
 import { Message, MessageType } from "@etcd-ts/proto";
 import {
   addMethods,
@@ -242,7 +242,11 @@ export class MemberIncarnation {
       demand,
       this.bug,
     );
-    if (ready === undefined) return this.restoreAll(restore);
+    if (ready === undefined) {
+      const state = this.restoreAll(restore);
+      removeCheckpoint(this.disk, DIRECTORY.checkpoint);
+      return state;
+    }
     this.isCold = true;
     const again = { ...opened, small: [...opened.small] };
     const state = restore.finish(ready);

@@ -18,7 +18,6 @@ import {
   INDEX_SHAPE,
   type LastCheckpoint,
   type ReadCheckpoint,
-  removeCheckpoint,
 } from "@etcd-ts/mvcc";
 import type { CheckpointPort, MemberEvent, RestoredState, WhenCommitted } from "@etcd-ts/server";
 import { type CommittedRoot, DatabaseError, type DataDirectory, DiskError } from "@etcd-ts/storage";
@@ -135,7 +134,6 @@ export function readSimulatedCheckpoint(
   } catch (error) {
     // Reading all records finds a damaged record too, and then rejects the start.
     if (!DISCARDS.has((error as Error).name)) throw error;
-    removeCheckpoint(disk, path);
     return undefined;
   }
 }

@@ -97,7 +97,7 @@ test("a partial WebSocket message is accounted to its connection until it is com
   const head = Buffer.from([TEXT, 0xfe, 0x03, 0x84, 0, 0, 0, 0]);
   socket.push(Buffer.concat([head, Buffer.alloc(800, " ")]));
   await nextTurn();
-  assert.equal(exchange.account.heldBytes, 808);
+  assert.equal(exchange.account.heldBytes, 808 + 200); // the bytes, and their one buffer
   socket.push(Buffer.from(`${" ".repeat(98)}{}`));
   for (let turns = 0; turns < 5; turns++) await nextTurn();
   assert.deepEqual([socket.countOf(TEXT), exchange.account.heldBytes], [1, 0]);

@@ -109,10 +109,10 @@ export async function openMember(
   const { nodeId: memberId, clusterId } = log.metadata;
   const restore = new StateRestore(settings, { clusterId, memberId }, database.opened, recovery.membership);
   const ready = await checkpoint.complete(isReceived, () => restore.checkpointDemand(directory.database));
-  // It could match later, when this database has caught up with it.
-  if (ready === undefined) removeCheckpoint(disk, directory.checkpoint);
   if (ready === undefined && !database.opened.created)
     await database.load((chunk) => restore.addRecords(chunk));
+  // A rejected checkpoint could match later, when this database has caught up with it.
+  if (ready === undefined) removeCheckpoint(disk, directory.checkpoint);
   startLogger.restored(isNew, log, database.opened, restore.membership, restore.backend);
   const member = startMember(settings, log, recovery, restore.finish(ready));
   if (isNew) member.applyFirst();

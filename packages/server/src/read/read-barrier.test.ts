@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { BarrierRead } from "./read.ts";
 import { ReadBarrier } from "./read-barrier.ts";
 
 test("canceled reads are released at every stage, and unconfirmed ones still time out", (t) => {
@@ -30,4 +31,14 @@ test("canceled reads are released at every stage, and unconfirmed ones still tim
     [false, true, false, true],
   );
   assert.ok(!overdue.includes(canceled));
+});
+
+test("the barrier does not retain the continuation of a call that has ended", () => {
+  const barrier = new ReadBarrier(() => 1);
+  const call = { finished: false };
+  const read = new BarrierRead(() => {}, call);
+  barrier.add(read);
+  call.finished = true;
+  barrier.releaseCanceled();
+  assert.ok(!barrier.takeOverdue(Number.POSITIVE_INFINITY).includes(read));
 });

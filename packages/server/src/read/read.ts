@@ -58,12 +58,21 @@ export interface Read {
 export class BarrierRead implements Read {
   readonly linearizable = true;
   arrivedAtMs = 0;
-  readonly gone = false;
   readonly call = currentActivity();
   private readonly onEnd: (error: Status | undefined) => void;
+  private readonly owner: { readonly finished: boolean } | undefined;
 
-  constructor(onEnd: (error: Status | undefined) => void) {
+  /**
+   * Pass the call as `owner` if `onEnd` retains its request. The read is then dropped when the call
+   * has ended, and `onEnd` may never be called.
+   */
+  constructor(onEnd: (error: Status | undefined) => void, owner?: { readonly finished: boolean }) {
     this.onEnd = onEnd;
+    this.owner = owner;
+  }
+
+  get gone(): boolean {
+    return this.owner?.finished === true;
   }
 
   run(): ReadProgress {

@@ -127,7 +127,7 @@ function hashForAdmin(
         else then(Buffer.from(hash).toString("base64"));
       },
     });
-  });
+  }, call);
   readFor(member, call, read, (_, identity) => rejectionOf(member.auth, identity, "admin"));
 }
 

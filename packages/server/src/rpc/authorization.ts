@@ -413,7 +413,7 @@ export function whenPermissionsAreCurrent(
       else if (error === ERRORS.leaderChanged || error === ERRORS.timeout)
         whenPermissionsAreCurrent(member, call, then, onRejected);
       else onRejected(error);
-    }),
+    }, call),
   );
 }
 

@@ -81,6 +81,7 @@ class Fixture {
 
   private call() {
     return {
+      peer: {},
       metadata: { get: () => undefined, memo: undefined },
       finished: false,
       sendInto: <T>(size: number, encode: EncodeInto<T>, message: T): boolean => {

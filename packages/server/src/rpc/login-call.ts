@@ -40,7 +40,7 @@ export class Login {
         if (error !== undefined) return reject(this.call, error);
         const rejection = this.checkPassword();
         if (rejection !== undefined) this.reject(rejection, false);
-      }),
+      }, this.call),
     );
   }
 
