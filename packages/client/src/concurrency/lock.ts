@@ -80,8 +80,8 @@ export class Lock {
   }
 
   /**
-   * Aborts on release, when the client begins to close, or with a `LeaseLostError` if the lease ends
-   * or the key is deleted.
+   * Aborts on release, when the client begins to close, or with a `LeaseLostError` if the lease
+   * ends or the key is deleted.
    */
   get signal(): AbortSignal {
     // Reading the session's signal checks the deadline of the lease.

@@ -60,7 +60,9 @@ interface Renewal {
 
 /** The rest is a margin for late timers and for clocks that run at different rates. */
 const TRUSTED_FRACTION = 0.95;
-/** Timers stand still during a suspend, so one timer for the deadline would be late by its length. */
+/**
+ * Timers stand still during a suspend, so one timer for the deadline would be late by its length.
+ */
 const DEADLINE_CHECK_MS = 250;
 const RENEWAL_TIMEOUT_MS_MAX = 10_000;
 /** Sharing an older probe saves requests, but shortens the time that a renewal proves. */

@@ -70,7 +70,9 @@ export class DeadlineWheel {
     return tick * WHEEL_TICK_MS;
   }
 
-  /** Fires the entries that are due at `nowMs`. If some remain, {@link nextAdvanceMs} has passed. */
+  /**
+   * Fires the entries that are due at `nowMs`. If some remain, {@link nextAdvanceMs} has passed.
+   */
   advanceTo(nowMs: number): void {
     const target = Math.floor(nowMs / WHEEL_TICK_MS);
     const due: WheelEntry[] = [];
