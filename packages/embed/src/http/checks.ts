@@ -14,7 +14,7 @@ import {
   respondWithError,
 } from "@etcd-ts/http";
 import type { MemberHandle } from "@etcd-ts/server";
-import { probe } from "./health.ts";
+import { probe, whileConnected } from "./health.ts";
 
 /** Calls `onEnd` once, with undefined or with the reason why the check failed. */
 type Check = (onEnd: (failure: string | undefined) => void) => void;
@@ -81,11 +81,13 @@ export class CheckEndpoints {
 
   private serve(kind: CheckKind, checks: Checks, exchange: Exchange, { query }: RequestUrl): void {
     const lines = new Map<string, string>();
+    const client = whileConnected(exchange);
+    const isVerbose = query.has("verbose");
     let failures: string[] = [];
     const finish = () => {
       const text = [...checks.keys()].map((name) => `${lines.get(name)}\n`).join("");
-      if (failures.length > 0) return this.reject(kind, exchange, text, failures);
-      exchange.respond(200, [PLAIN_TEXT, NO_SNIFF], query.has("verbose") ? `${text}ok\n` : "ok\n");
+      if (failures.length > 0) return this.reject(kind, client.exchange, text, failures);
+      client.exchange?.respond(200, [PLAIN_TEXT, NO_SNIFF], isVerbose ? `${text}ok\n` : "ok\n");
     };
     let waiting = checks.size;
     if (waiting === 0) return finish();
@@ -99,14 +101,19 @@ export class CheckEndpoints {
     }
   }
 
-  private reject(kind: CheckKind, exchange: Exchange, lines: string, failures: readonly string[]): void {
+  private reject(
+    kind: CheckKind,
+    exchange: Exchange | undefined,
+    lines: string,
+    failures: readonly string[],
+  ): void {
     this.log.error(HERE, "Health check error", {
       path: `/${kind}`,
       reason: lines,
       "failed-checks": failures.join(","),
       "status-code": 503,
     });
-    respondWithError(exchange, 503, lines);
+    if (exchange !== undefined) respondWithError(exchange, 503, lines);
   }
 
   private count(kind: CheckKind, name: string, passes: boolean): void {

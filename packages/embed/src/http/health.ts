@@ -40,27 +40,40 @@ export class HealthEndpoint {
       this.log.warn(HERE, "serving /health false; no leader");
       return this.fail(exchange, "RAFT NO LEADER");
     }
+    const client = whileConnected(exchange);
     probe(this.handle, !serializable, (error) => {
-      if (error === undefined) this.succeed(exchange);
+      if (error === undefined) this.succeed(client.exchange);
       else {
         this.log.warn(HERE, "serving /health false; Range fails", { error: error.message });
-        this.fail(exchange, `RANGE ERROR:${error.message}`);
+        this.fail(client.exchange, `RANGE ERROR:${error.message}`);
       }
     });
   }
 
-  private succeed(exchange: Exchange): void {
+  private succeed(exchange: Exchange | undefined): void {
     this.counters.success++;
     this.log.debug(HERE, "/health OK", { "status-code": 200 });
-    exchange.respond(200, [PLAIN_TEXT], '{"health":"true","reason":""}');
+    exchange?.respond(200, [PLAIN_TEXT], '{"health":"true","reason":""}');
   }
 
-  private fail(exchange: Exchange, reason: string): void {
+  private fail(exchange: Exchange | undefined, reason: string): void {
     this.counters.failures++;
     const output = JSON.stringify({ health: "false", reason });
     this.log.warn(HERE, "/health error", { output, "status-code": 503 });
-    respondWithError(exchange, 503, output);
+    if (exchange !== undefined) respondWithError(exchange, 503, output);
   }
+}
+
+/**
+ * Without a quorum, a probe waits for seconds. It must not retain a request that was reset, because
+ * that no longer counts toward the memory budget.
+ */
+export function whileConnected(exchange: Exchange): { readonly exchange: Exchange | undefined } {
+  const client: { exchange: Exchange | undefined } = { exchange };
+  exchange.onDisconnect = () => {
+    client.exchange = undefined;
+  };
+  return client;
 }
 
 /** A read that a change of leader interrupts says nothing about health, and is repeated once. */

@@ -39,7 +39,13 @@ import type { AuditTrail } from "../audit/audit-trail.ts";
 import type { RequestCounter } from "../metrics/server-metrics.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import { DeferredStep } from "../read/deferred-step.ts";
-import { authorize, authorizeChange, notifyCancelled, proposeFor } from "./authorization.ts";
+import {
+  authorize,
+  authorizeChange,
+  isAuthenticatedCall,
+  notifyCancelled,
+  proposeFor,
+} from "./authorization.ts";
 import { txnOpsInTotalMax } from "./request-size.ts";
 import { reject } from "./unary.ts";
 
@@ -188,7 +194,9 @@ function passesChecks(context: AdmissionContext, row: MethodRow, call: Call, req
   return error === undefined;
 }
 
+/** The alarm stops the writes of all clients, so an anonymous caller does not raise it. */
 function rejectOverQuota(member: ServedMember, call: Call): void {
+  if (!isAuthenticatedCall(member, call.peer, call.metadata)) return reject(call, ERRORS.noSpace);
   member.raiseNoSpace(() => reject(call, ERRORS.noSpace));
 }
 

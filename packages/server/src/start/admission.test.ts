@@ -256,6 +256,15 @@ test("a large txn is screened, decoded, validated and proposed in separate turns
   }
 });
 
+test("only a user's write beyond the quota raises the alarm", (t) => {
+  const root = logIn("root");
+  t.mock.method(lone.member, "hasQuotaFor", () => false);
+  for (const origin of [callerWith(), callerWith({ token: FUTURE_TOKEN }), root]) {
+    assert.equal(call(kv.put, { key }, origin).error, ERRORS.noSpace.message);
+    assert.equal(lone.member.alarms.list(0).length, origin === root ? 1 : 0);
+  }
+});
+
 test("a request that repeats a field too often is rejected", () => {
   const lease = Buffer.alloc(900_000, Buffer.from([24, 1]));
   assert.match(call(kv.put, lease).error!, /too many fields/);
