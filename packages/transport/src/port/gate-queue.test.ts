@@ -37,9 +37,12 @@ test("ports take turns with their steps, and so do the addresses of a port", asy
 });
 
 test("steps with priority go first, but do not starve the others", async () => {
-  assert.deepEqual(await turnsOf(0, [...stepsOf(0, "aa"), ...stepsOf(0, "b".repeat(9), true)]), [
-    "bbbbbbbabba",
-  ]);
+  const steps = [...stepsOf(0, "aaa"), ...stepsOf(0, "b".repeat(9), true)];
+  assert.deepEqual(await turnsOf(0, steps), ["abbbbbbabbba"]);
+});
+
+test("the only step of an address does not wait behind the priority of other addresses", async () => {
+  assert.deepEqual(await turnsOf(0, [...stepsOf(0, "bbbb", true), ...stepsOf(0, "a")]), ["babbb"]);
 });
 
 test("a step that exceeds the time of a turn is followed by turns without steps on any port", async () => {

@@ -74,7 +74,10 @@ export class GateQueue {
   }
 
   add(host: string, step: () => void, hasPriority: boolean): void {
-    (hasPriority ? this.first : this.others).push(host, step);
+    const { first, others } = this;
+    // The priority orders the steps of a crowd, and must not put them before another address.
+    const isAlone = first.lengthOf(host) + others.lengthOf(host) === 0;
+    (hasPriority || isAlone ? first : others).push(host, step);
     this.scheduler.add(this);
   }
 
