@@ -64,7 +64,8 @@ const scenario = (archive: string, prepareRoot: string) => `
   etcdctl put key value
   etcdctl snapshot save snapshot.db
   run etcdctl snapshot restore snapshot.db --data-dir=restored && test -f data/restored/member/snap/db
-  until grep -q "archived a snapshot" ../m?.log; do ((SECONDS < 240)); sleep 0.1; done
+  # The first snapshot can be taken before or after the put.
+  until run etcdutl backup list /data/backup | grep 'to  *revision 2 ' > /dev/null; do ((SECONDS < 240)); sleep 0.1; done
   run etcdutl backup check /data/backup --depth=all
   curl -sSfL --noproxy '*' --cacert data/crt --resolve m1.etcd.test:1379:127.0.0.1 https://m1.etcd.test:1379/console
   echo
@@ -100,7 +101,7 @@ describe("the self-contained archive", { skip: withoutFiles(NEWEST_LTS_NODE) }, 
       for (const expected of [
         /^OK$/m,
         /^variables of the loader: \[\]$/m,
-        /Restorable: revisions 1 to 2 /,
+        /Restorable: revisions [12] to 2 /,
         /<script/,
       ])
         assert.match(stdout, expected);
