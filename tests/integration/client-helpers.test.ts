@@ -260,15 +260,6 @@ test("the client's helpers", async (t) => {
     );
   });
 
-  await run("withSession rejects with LeaseLostError if a loss made its callback throw", async () => {
-    const work = direct.withSession(
-      (session) =>
-        Promise.all([direct.leases.revoke(session), sleep(60_000, undefined, { signal: session.signal })]),
-      { ttlSeconds: 2 },
-    );
-    await assert.rejects(work, LeaseLostError);
-  });
-
   await run("every call rejects with the reason of its aborted signal", async () => {
     const calls: ((options: { signal: AbortSignal }) => Promise<unknown>)[] = [
       (options) => direct.get("k", options),

@@ -6,7 +6,7 @@ import { Members } from "./admin/members.ts";
 import { Keyspace } from "./kv/keyspace.ts";
 import { TEXT_CODEC } from "./kv/value-codec.ts";
 import { Leases } from "./lease/leases.ts";
-import { lossBehind, type Session, type SessionOptions, SessionRegistry } from "./lease/session.ts";
+import { type Session, type SessionOptions, SessionRegistry } from "./lease/session.ts";
 import type { CallTracer } from "./rpc/call-trace.ts";
 import type { Channel } from "./rpc/channel.ts";
 import { CREDENTIALS, type Credentials } from "./rpc/credentials.ts";
@@ -14,7 +14,6 @@ import { type RawApi, rawApi } from "./rpc/raw-api.ts";
 import type { Provider } from "./rpc/rotating-secret.ts";
 import { type FailedAttempt, RpcClient } from "./rpc/rpc-client.ts";
 import {
-  check,
   checkOptions,
   DURATION,
   FUNCTION,
@@ -107,25 +106,6 @@ export class Etcd extends Store<string> {
   /** Grants a lease, and renews it until the session is closed or lost. */
   async session(options: SessionOptions = {}): Promise<Session> {
     return await this.sessions.open(checkOptions(options, { ...REQUEST_RULES, ttlSeconds: POSITIVE }));
-  }
-
-  /**
-   * Runs `body` with a session, and closes the session afterwards. If `body` throws after the
-   * session was lost, rejects with a `LeaseLostError`.
-   */
-  async withSession<Result>(
-    body: (session: Session) => Result | Promise<Result>,
-    options: SessionOptions = {},
-  ): Promise<Result> {
-    check("the callback", body, FUNCTION);
-    const session = await this.session(options);
-    try {
-      return await body(session);
-    } catch (error) {
-      throw lossBehind(session.signal, error) ?? error;
-    } finally {
-      await session.close();
-    }
   }
 
   /** @internal */

@@ -7,7 +7,7 @@
 import { decodeKeyValue, ERRORS } from "@etcd-ts/proto";
 import type { Key, KeyInfo, Keyspace } from "../kv/keyspace.ts";
 import { LeaseLostError } from "../lease/keep-alive.ts";
-import { lossBehind, type Session, type SessionRegistry } from "../lease/session.ts";
+import { type Holder, lossBehind, type Session, type SessionRegistry } from "../lease/session.ts";
 import { RequestError } from "../rpc/request-error.ts";
 import type { RpcClient } from "../rpc/rpc-client.ts";
 import { checkOptions, POSITIVE, REQUEST_RULES, type Rules } from "../runtime/arguments.ts";
@@ -37,7 +37,7 @@ export interface Claim {
   readonly name: Key;
   readonly value: Uint8Array;
   readonly waits: boolean;
-  readonly holder: NonNullable<Session["holder"]>;
+  readonly holder: Holder;
 }
 
 export interface Ownership {

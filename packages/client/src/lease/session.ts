@@ -14,6 +14,9 @@ export interface SessionOptions extends RequestOptions {
   readonly ttlSeconds?: number | undefined;
 }
 
+/** What holds a lock. Only a callback shows when its work has ended. */
+export type Holder = "callback" | "handle";
+
 const TTL_SECONDS = 30;
 
 /** A lease that is renewed in the background. Pass it as the `lease` of a put. */
@@ -28,8 +31,8 @@ export class Session {
   readonly keepAlive: KeepAlive;
   /** @internal Set by `close` if the lease had already ended on the server. */
   wasMissing = false;
-  /** @internal Set when the lease holds a lock: whether a callback shows the end of its work. */
-  holder: "callback" | "handle" | undefined;
+  /** @internal Set when the lease holds a lock. */
+  holder: Holder | undefined;
   private readonly revoke: () => Promise<boolean>;
   private closing: Promise<void> | undefined;
 

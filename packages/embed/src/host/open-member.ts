@@ -112,7 +112,8 @@ export async function openMember(
   if (ready === undefined && !database.opened.created)
     await database.load((chunk) => restore.addRecords(chunk));
   // A rejected checkpoint could match later, when this database has caught up with it.
-  if (ready === undefined) removeCheckpoint(disk, directory.checkpoint);
+  const isRejected = config.checkpointPace !== undefined || database.opened.writerId !== memberId;
+  if (ready === undefined && isRejected) removeCheckpoint(disk, directory.checkpoint);
   startLogger.restored(isNew, log, database.opened, restore.membership, restore.backend);
   const member = startMember(settings, log, recovery, restore.finish(ready));
   if (isNew) member.applyFirst();
