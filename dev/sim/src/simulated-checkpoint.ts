@@ -148,6 +148,8 @@ function described({ store, lessor }: RestoredState): unknown {
   const { currentRevision, compactRevision, quiescentIndex } = store;
   const leases = [...lessor.list()].flat().map((id) => [id, [...lessor.keysOf(id)].sort()]);
   // Undefined while a compaction is running, which the start has continued.
-  const contents = quiescentIndex && contentsOf(quiescentIndex.index);
-  return { contents, currentRevision, compactRevision, leases };
+  const contents = quiescentIndex && (contentsOf(quiescentIndex.index) as object);
+  // After a restore's bump, no record has the newest revision. No read can be below the compaction.
+  const newest = quiescentIndex && Math.max(quiescentIndex.index.newestRevision, compactRevision);
+  return { contents: { ...contents, newest }, currentRevision, compactRevision, leases };
 }
