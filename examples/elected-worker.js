@@ -1,5 +1,5 @@
 /** Three workers share a queue. Only the leader works, and another takes over when it is lost. */
-import { connect } from "@etcd-ts/client";
+import { connect } from "etcd-ts";
 
 const etcd = await connect({ endpoints: process.env.ETCD_ENDPOINTS });
 const jobs = etcd.namespace("examples/jobs/");
@@ -10,11 +10,10 @@ const shutdown = new AbortController(); // A real service aborts it on SIGTERM.
 
 async function processJobs(leadership) {
   for await (const job of jobs.list({ signal: leadership.signal })) {
-    // The transaction fails if this worker no longer leads, even if it has not noticed yet.
-    const { succeeded } = await jobs.txn().check(leadership, job).delete(job.key).commit();
-    if (!succeeded) return;
+    // This rejects if the worker no longer leads, even if it has not noticed yet.
+    await jobs.delete(job.key, { guard: leadership });
     console.log(`done: ${job.value}`);
-    if (job.key === "1") await etcd.leases.revoke(leadership); // Simulates a partition.
+    if (job.key === "1") await etcd.leases.revoke(leadership.leaseId); // Simulates a partition.
   }
   shutdown.abort();
 }

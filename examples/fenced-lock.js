@@ -1,5 +1,5 @@
 /** A holder that was paused beyond its lease cannot overwrite the work of its successor. */
-import { connect } from "@etcd-ts/client";
+import { connect } from "etcd-ts";
 
 const etcd = await connect({ endpoints: process.env.ETCD_ENDPOINTS });
 const store = etcd.namespace("examples/");
@@ -12,12 +12,16 @@ function upload(fencingToken) {
 }
 
 async function publish(lock, report) {
-  const { succeeded } = await store.txn().check(lock).put("latest-report", report).commit();
-  console.log(`${report}: stored ${succeeded}, uploaded ${upload(lock.fencingToken)}`);
+  const write = store.put("latest-report", report, { guard: lock });
+  const outcome = await write.then(
+    () => "stored",
+    (error) => error.name,
+  );
+  console.log(`${report}: ${outcome}, uploaded ${upload(lock.fencingToken)}`);
 }
 
 const stale = await store.lock("report");
-await etcd.leases.revoke(stale); // Simulates a pause that outlasts the lease.
+await etcd.leases.revoke(stale.leaseId); // Simulates a pause that outlasts the lease.
 await store.withLock("report", (lock) => publish(lock, "new"));
 await publish(stale, "old");
 
@@ -25,5 +29,5 @@ await store.delete("latest-report");
 await etcd.close();
 
 // Output:
-// new: stored true, uploaded true
-// old: stored false, uploaded false
+// new: stored, uploaded true
+// old: LeaseLostError, uploaded false

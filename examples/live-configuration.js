@@ -1,7 +1,7 @@
 /**
  * Applies configuration changes as they happen, and keeps the last valid value after a bad edit.
  */
-import { connect } from "@etcd-ts/client";
+import { connect } from "etcd-ts";
 
 // Any Standard Schema works here, such as Zod's `z.object({ rate: z.int() })`.
 const Limits = {

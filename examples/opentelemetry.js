@@ -1,11 +1,11 @@
 /**
  * An OpenTelemetry span for each call. With `--enable-distributed-tracing`, the server exports a
- * child of each. Needs `@opentelemetry/api` and `@opentelemetry/sdk-trace-node`.
+ * child of each. It needs `npm install @opentelemetry/api @opentelemetry/sdk-trace-node`.
  */
 import { tracingChannel } from "node:diagnostics_channel";
-import { connect } from "@etcd-ts/client";
 import { context, propagation, SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
 import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-node";
+import { connect } from "etcd-ts";
 
 // An application has its own provider, which exports to a collector.
 const exporter = new InMemorySpanExporter();
@@ -34,7 +34,7 @@ tracingChannel("etcd-ts:call").subscribe({
 const etcd = await connect({ endpoints: process.env.ETCD_ENDPOINTS });
 const request = await tracer.startActiveSpan("request", async (span) => {
   await etcd.get("examples/traced");
-  await etcd.put("examples/traced", "", { lease: 1n }).catch((error) => console.log(error.message));
+  await etcd.put("examples/traced", "", { lease: "1" }).catch((error) => console.log(error.message));
   span.end();
   return span.spanContext();
 });

@@ -3,7 +3,7 @@
  * token, and returns by itself if its holder crashes. All users must agree on the number.
  */
 import { once } from "node:events";
-import { connect } from "@etcd-ts/client";
+import { connect } from "etcd-ts";
 
 const etcd = await connect({ endpoints: process.env.ETCD_ENDPOINTS });
 const permits = etcd.namespace("examples/permits/");
@@ -23,26 +23,16 @@ const [a, b] = [await acquire(2), await acquire(2)];
 const [c, d] = [acquire(2), acquire(2)];
 
 // Simulates a crash, or a pause that outlasts the lease.
-await Promise.all([once(a.signal, "abort"), etcd.leases.revoke(a)]);
+await Promise.all([once(a.signal, "abort"), etcd.leases.revoke(a.leaseId)]);
 const third = await Promise.race([c, d]);
 console.log(`a lost permit is passed on: ${third.fencingToken > a.fencingToken}`);
-console.log(`its old holder can write: ${(await etcd.txn().check(a).commit()).succeeded}`);
 
 await b.release();
 const holders = await Promise.all([c, d]);
-console.log(
-  `both waiters hold a permit: ${
-    (
-      await etcd
-        .txn()
-        .check(...holders)
-        .commit()
-    ).succeeded
-  }`,
-);
+console.log(`both waiters hold a permit: ${holders.every(({ signal }) => !signal.aborted)}`);
+for (const permit of holders) await permit.release();
 await etcd.close();
 
 // Output:
 // a lost permit is passed on: true
-// its old holder can write: false
 // both waiters hold a permit: true

@@ -1,6 +1,6 @@
 /** Instances stay registered, and a consumer keeps a live map of them. */
 import { EventEmitter, once } from "node:events";
-import { connect } from "@etcd-ts/client";
+import { connect } from "etcd-ts";
 
 const etcd = await connect({ endpoints: process.env.ETCD_ENDPOINTS });
 const services = etcd.namespace("examples/services/").json();
@@ -16,7 +16,7 @@ function onChange(instances, keys) {
   console.log(`available: ${addresses.join(", ") || "none"}`);
   events.emit(`size ${instances.size}`);
 }
-await services.mirror({ onChange });
+await services.cache({ onChange });
 
 // A key that is deleted by mistake, or with its lease, comes back.
 await Promise.all([once(events, "size 2"), services.delete("api-1")]);

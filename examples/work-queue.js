@@ -4,7 +4,7 @@
  */
 import { EventEmitter, once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
-import { connect } from "@etcd-ts/client";
+import { connect } from "etcd-ts";
 
 const etcd = await connect({ endpoints: process.env.ETCD_ENDPOINTS });
 const queue = etcd.namespace("examples/queue/");
@@ -15,7 +15,7 @@ const results = etcd.namespace("examples/results/");
 /** Runs jobs, oldest first, until the client closes. An ID must not contain a slash. */
 async function work(handle) {
   const events = new EventEmitter();
-  const view = await queue.mirror({ onChange: () => events.emit("change") });
+  const view = await queue.cache({ onChange: () => events.emit("change") });
   const { signal } = view;
   while (!signal.aborted) {
     const entries = [...view].sort((a, b) => a.createRevision - b.createRevision);
@@ -27,35 +27,32 @@ async function work(handle) {
     try {
       await Promise.all([once(events, "change", { signal }), id !== undefined && attempt(id, handle)]);
     } catch {
-      // The job is still in the queue. A real worker logs the error, and limits the attempts.
+      // The job is claimed, or still in the queue. A real worker logs the error, and limits the attempts.
       if (!signal.aborted) await sleep(100);
     }
   }
 }
 
-async function attempt(id, handle) {
-  const lock = await claims.tryLock(id, { ttlSeconds: 10 });
-  if (lock === undefined) return;
-  try {
+function attempt(id, handle) {
+  const run = async (lock) => {
     const job = await jobs.get(id);
     if (job === undefined) return; // Another worker has finished it.
     const result = await handle(job.value, lock);
-    await jobs.txn().check(lock, job).delete(id).in(results).put(id, result).commit();
-  } finally {
-    await lock.release();
-  }
+    await jobs.txn().ifUnchanged(job).delete(id).in(results).put(id, result).commit({ guard: lock });
+  };
+  return claims.withLock(id, run, { ifAvailable: true, ttlSeconds: 10 });
 }
 
 const runs = new Map();
 async function handle(task, lock) {
   const run = (runs.get(task) ?? 0) + 1;
   runs.set(task, run);
-  if (run === 1 && task !== "resize") await etcd.leases.revoke(lock); // The lease expires...
+  if (run === 1 && task !== "resize") await etcd.leases.revoke(lock.leaseId); // The lease expires...
   if (run === 1 && task === "index") await new Promise(() => {}); // ...because the worker crashed,
   return `${task}, in run ${run}`; // ...or because it was paused, and it continues.
 }
 
-const finished = results.watch();
+const finished = results.watch({ all: true });
 await finished.ready;
 await jobs.txn().put("1", "resize").put("2", "index").put("3", "notify").commit();
 for (let i = 0; i < 3; i++) void work(handle);

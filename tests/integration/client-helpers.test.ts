@@ -2,26 +2,36 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { DELETE, KEEP, type Leadership, LeaseLostError, type Lock, RequestError } from "@etcd-ts/client";
+import {
+  DELETE,
+  KEEP,
+  type Leadership,
+  LeaseLostError,
+  type Lock,
+  LockedError,
+  RequestError,
+} from "@etcd-ts/client";
 import { FaultyProxy, until } from "@etcd-ts/harness";
 import { abortReason, clientOf, next } from "../fixtures/client-fixtures.ts";
 import { startEmbedded } from "../fixtures/embedded.ts";
 
 test("the client's helpers", async (t) => {
   const { clientUrl } = await startEmbedded(t);
-  const direct = await clientOf(t, clientUrl);
-  const leaseCount = async () => (await direct.leases.list()).length;
+  const reports: string[] = [];
+  const onError = (error: unknown) => reports.push(String(error));
+  const direct = await clientOf(t, clientUrl, { onError });
   const run = (title: string, body: (t: TestContext) => Promise<void>) =>
     t.test(title, async (t) => {
       await direct.deleteRange({ all: true });
       for (const id of await direct.leases.list()) await direct.leases.revoke(id);
+      reports.length = 0;
       await body(t);
     });
 
   /** A client whose requests time out soon, and an outage that outlasts some of them. */
   async function unreliable(t: TestContext) {
     const proxy = await FaultyProxy.start(clientUrl);
-    const etcd = await clientOf(t, proxy.url, { timeoutMs: 500 });
+    const etcd = await clientOf(t, proxy.url, { timeoutMs: 500, onError });
     t.after(() => proxy.close());
     const duringOutage = async (action: () => Promise<unknown>) => {
       proxy.mode = "reject";
@@ -41,7 +51,7 @@ test("the client's helpers", async (t) => {
       new Promise((_, reject) => terms.push({ leadership, end: () => reject(new Error("interrupted")) }));
     const running = etcd.election("e").run("a", body, { signal: stop.signal });
     await until(() => terms.length === 1);
-    await direct.leases.revoke(terms[0]!.leadership);
+    await direct.leases.revoke(terms[0]!.leadership.leaseId);
     await abortReason(terms[0]!.leadership.signal);
     assert.equal(await direct.count(), 0);
     await duringOutage(async () => terms[0]!.end());
@@ -50,7 +60,8 @@ test("the client's helpers", async (t) => {
     assert.ok(terms[1]!.leadership.signal.aborted);
     assert.equal((await direct.election("e").leader())?.value, "a");
     terms[1]!.end();
-    await running;
+    await assert.rejects(running, /interrupted/);
+    assert.match(reports.join(), /^LeaseLostError: [^,]*$/);
     assert.equal(await direct.count(), 0);
   });
 
@@ -65,31 +76,103 @@ test("the client's helpers", async (t) => {
       );
       await assert.rejects(
         election.run("a", () => {}, { ttlSeconds: 1e10 }),
-        { reason: "leaseTtlTooLarge" },
+        /too large lease TTL/,
       );
       await Promise.all(["a", "b"].map((name) => election.run(name, () => etcd.close({ timeoutMs: 1 }))));
     },
   );
+
+  await run("a stopped run resolves if its callback throws the abort, and rejects otherwise", async () => {
+    const stopDuring = (work: (signal: AbortSignal) => Promise<unknown>) => {
+      const stop = new AbortController();
+      const body = ({ signal }: Leadership<string>) => Promise.all([work(signal), stop.abort("stop")]);
+      return direct.election("e").run("a", body, { signal: stop.signal });
+    };
+    await stopDuring((signal) => sleep(60_000, undefined, { signal }));
+    await stopDuring((signal) => direct.get("k", { signal }));
+    const failedFlush = () => direct.put("k", "", { lease: "1" });
+    await assert.rejects(stopDuring(failedFlush), { reason: "leaseNotFound" });
+    assert.deepEqual([await direct.count(), reports], [0, []]);
+  });
+
+  await run("a key without a lease under a lock's name is an error, not an endless wait", async () => {
+    await direct.put("jobs/1", "plain");
+    const election = direct.election("jobs");
+    for (const call of [
+      () => direct.lock("jobs"),
+      () => election.leader(),
+      () => election.run("a", () => {}),
+    ])
+      await assert.rejects(call, /"jobs\/1" has no lease/);
+    assert.equal(await direct.count(), 1);
+  });
+
+  await run("the loss of a session or of a lock without a callback is reported", async () => {
+    const [session, lock] = [await direct.session({ ttlSeconds: 2 }), await direct.lock("l")];
+    for (const { leaseId } of [session, lock]) await direct.leases.revoke(leaseId);
+    await until(() => reports.length === 2);
+    await (await direct.lock("l")).release();
+    assert.equal(reports.length, 2);
+  });
+
+  await run("a limit on the start of a registration or a cache does not end it later", async (t) => {
+    const { etcd, duringOutage } = await unreliable(t);
+    const start = new AbortController();
+    await using registration = await etcd.register("k", "1", { signal: start.signal });
+    using cache = await etcd.cache({ signal: start.signal });
+    start.abort();
+    await registration.setValue("2");
+    await until(() => cache.get("k")?.value === "2");
+    await duringOutage(async () => {
+      await assert.rejects(etcd.register("late", "", { timeoutMs: 50 }), { reason: "timeout" });
+      await assert.rejects(etcd.cache({ timeoutMs: 50 }), { reason: "timeout" });
+    });
+    await registration.setValue("3");
+    assert.deepEqual([await direct.count(), reports], [1, []]);
+  });
+
+  await run("a permanent error that ends a registration is reported", async () => {
+    const registration = await direct.register("k", "1");
+    await assert.rejects(registration.setValue("x".repeat(3e6)), { reason: "tooLarge" });
+    await until(() => reports.length > 0);
+    assert.match(reports.join(), /the registration of "k" has ended: .*larger than max/);
+  });
+
+  await run("a transaction is immutable, and one that was built in place is rejected", async () => {
+    const base = direct.txn().ifAbsent("k");
+    const [first] = [base.put("a", ""), base.put("b", "")];
+    await first.commit();
+    assert.equal(await direct.count(), 1);
+    const inPlace = direct.txn();
+    inPlace.put("c", "");
+    await assert.rejects(inPlace.commit(), /return a new one/);
+  });
+
+  await run("a watch needs a key, a range or all", async () => {
+    for (const options of [{}, { key: undefined }, { prefix: "" }, { all: false }])
+      for (const start of [direct.watch, direct.follow])
+        assert.throws(() => Reflect.apply(start, direct, [options]), /needs a key/);
+  });
 
   for (const way of ["withLock", "run"] as const)
     await run(
       `close keeps the lock of ${way} until its callback has ended, even beyond its timeout`,
       async (t) => {
         const etcd = await clientOf(t, clientUrl);
-        let held: { lock: Lock; end: () => void } | undefined;
-        const body = (lock: Lock) => new Promise<void>((end) => (held = { lock, end }));
+        let held: { lock: Lock | Leadership<string>; end: () => void } | undefined;
+        const body = (lock: Lock | Leadership<string>) => new Promise<void>((end) => (held = { lock, end }));
         const working = way === "run" ? etcd.election("l").run("a", body) : etcd.withLock("l", body);
         const watching = etcd.watch({ key: "none" }).next();
         await until(() => held !== undefined);
         const { lock, end } = held!;
         await etcd.close({ timeoutMs: 1 });
         assert.deepEqual([lock.signal.aborted, (await watching).done], [true, true]);
-        assert.ok((await etcd.txn().check(lock).put("flushed", "").commit()).succeeded);
-        assert.equal(await direct.tryLock("l"), undefined);
+        await etcd.put("flushed", "", { guard: lock });
+        await assert.rejects(direct.lock("l", { ifAvailable: true }), LockedError);
         end();
         await Promise.all([working, etcd.close()]);
         assert.equal(await direct.count({ prefix: "l/" }), 0);
-        await assert.rejects(etcd.get("any"), /closed/);
+        await assert.rejects(etcd.get("any"), { reason: "closed" });
       },
     );
 
@@ -108,27 +191,27 @@ test("the client's helpers", async (t) => {
     const registration = await etcd.register("k", "1");
     const isRepaired = async (value: string) => {
       const entry = await direct.get("k");
-      return entry?.value === value && entry.lease !== 0n && registration.isRegistered;
+      return entry?.value === value && entry.leaseId !== undefined && registration.isRegistered;
     };
     for (const damage of [
       () => direct.delete("k"),
       () => direct.put("k", "1"),
       () => direct.put("k", "other", { keepLease: true }),
-      async () => direct.leases.revoke((await direct.get("k"))!),
+      async () => direct.leases.revoke((await direct.get("k"))!.leaseId!),
     ]) {
       await damage();
       await until(() => isRepaired("1"));
     }
     let updating!: Promise<void>;
     await duringOutage(async () => {
-      updating = registration.update("2");
-      await direct.leases.revoke((await direct.get("k"))!);
+      updating = registration.setValue("2");
+      await direct.leases.revoke((await direct.get("k"))!.leaseId!);
     });
     await updating;
     assert.ok(await isRepaired("2"));
     await etcd.close();
     assert.deepEqual([registration.isRegistered, await direct.count()], [false, 0]);
-    await assert.rejects(registration.update("3"), /closed/);
+    await assert.rejects(registration.setValue("3"), /closed/);
   });
 
   await run("of two registrations of one key, the earlier waits for the later to end", async () => {
@@ -141,54 +224,50 @@ test("the client's helpers", async (t) => {
     await assert.rejects(direct.register("big", "x".repeat(3e6)), /larger than max/);
   });
 
-  await run("a mirror takes its range among its options, as a watch does", async () => {
+  await run("a cache takes its range among its options, as a watch does", async () => {
     await direct.txn().put("range/a", "1").put("range0", "2").commit();
     const calls: (readonly string[])[] = [];
-    using mirror = await direct.mirror({ prefix: "range/", onChange: (_, keys) => calls.push(keys) });
-    assert.deepEqual([mirror.size, calls], [1, [["range/a"]]]);
+    using cache = await direct.cache({ prefix: "range/", onChange: (_, keys) => calls.push(keys) });
+    assert.deepEqual([cache.size, calls], [1, [["range/a"]]]);
   });
 
-  await run("a mirror is stale during an outage, and catches up across a compaction", async (t) => {
+  await run("a cache is stale during an outage, and catches up across a compaction", async (t) => {
     const { etcd, duringOutage } = await unreliable(t);
     await direct.txn().put("m/a", "1").put("m/b", "2").commit();
     const calls: string[] = [];
-    using mirror = await etcd
+    using cache = await etcd
       .namespace("m/")
       .json()
-      .mirror({
+      .cache({
         onChange: ({ isStale }, keys) => calls.push(`${isStale ? "stale" : "current"} ${keys}`),
-        onInvalid() {},
       });
-    assert.deepEqual([mirror.size, mirror.get("a")?.value, calls], [2, 1, ["current a,b"]]);
-    const { revision } = await direct.put("m/b", "invalid");
-    await until(() => mirror.revision === revision);
-    assert.deepEqual([mirror.has("b"), calls.at(-1)], [false, "current b"]);
+    assert.deepEqual([cache.size, cache.get("a")?.value, calls], [2, 1, ["current a,b"]]);
+    const { revision } = await direct.delete("m/b");
+    await until(() => cache.revision === revision);
+    assert.deepEqual([cache.has("b"), calls.at(-1)], [false, "current b"]);
     await duringOutage(async () => {
       await until(() => calls.at(-1) === "stale ");
       await direct.delete("m/a");
       await direct.maintenance.compact((await direct.put("m/c", "3")).revision);
     });
-    await until(() => !mirror.isStale);
+    await until(() => !cache.isStale);
     assert.deepEqual(
-      [...mirror].map(({ key }) => key),
+      [...cache].map(({ key }) => key),
       ["c"],
     );
   });
 
-  await run("an invalid value ends a mirror without onInvalid, and leaves it stale", async () => {
-    const mirror = await direct.json().mirror();
-    await direct.txn().put("a", "1").put("b", "invalid").commit();
-    assert.match(String(await abortReason(mirror.signal)), /InvalidValueError/);
-    assert.deepEqual([mirror.isStale, mirror.size], [true, 0]);
-    await assert.rejects(direct.json().mirror(), { name: "InvalidValueError" });
-  });
-
-  await run("a put with a TTL has its own lease, and leaves none behind if it is rejected", async () => {
-    await assert.rejects(direct.put("k", "x".repeat(1.8e6), { ttlSeconds: 60 }), { outcome: "not-applied" });
-    await until(async () => (await leaseCount()) === 0);
-    await direct.put("k", "v", { ttlSeconds: 60 });
-    assert.equal((await direct.leases.get((await direct.get("k"))!))?.ttlSeconds, 60);
-    await assert.rejects(direct.put("k", "v", { ttlSeconds: 60, keepLease: true }), TypeError);
+  await run("a cache reports an invalid value, keeps the last valid one, and goes on", async () => {
+    await direct.txn().put("a", "1").put("b", "2").commit();
+    using cache = await direct.json().cache({ onChange: (_, keys) => assert.notEqual(keys.join(), "a") });
+    await direct.txn().put("a", "3").put("b", "invalid").commit();
+    const { revision } = await direct.put("c", "4");
+    await until(() => cache.revision === revision);
+    assert.deepEqual([[...cache].map(({ value }) => value), cache.isStale], [[3, 2, 4], false]);
+    assert.match(reports.join(), /AssertionError.*InvalidValueError|InvalidValueError.*AssertionError/s);
+    const invalid: string[] = [];
+    using later = await direct.json().cache({ onInvalid: ({ key }) => invalid.push(key) });
+    assert.deepEqual([later.has("b"), later.size, invalid], [false, 2, ["b"]]);
   });
 
   await run("update can delete and decline, and its timeout covers all attempts", async () => {
@@ -201,27 +280,29 @@ test("the client's helpers", async (t) => {
     assert.equal((await typed.update("k", async () => ({ state: "a" }))).value.state, "a");
     const conflict = () => direct.put("k", "theirs").then(() => "ours");
     await assert.rejects(direct.update("k", conflict, { timeoutMs: 50 }), /deadline exceeded/);
-    const transfer = direct.stm(async (stm) => stm.put("k", `${await stm.get("k")}${await conflict()}`), {
-      timeoutMs: 50,
-    });
+    const transfer = direct.transact(
+      async (stm) => stm.put("k", `${await stm.get("k")}${await conflict()}`),
+      {
+        timeoutMs: 50,
+      },
+    );
     await assert.rejects(transfer, /deadline exceeded/);
   });
 
-  await run("update and stm commit only while their lock is held", async () => {
-    const lock = await direct.lock("l");
+  await run("a guard tells a conflict from its loss, and is checked without a write too", async () => {
+    const guard = await direct.lock("l");
     let attempts = 0;
-    await direct.update("k", async () => (++attempts === 1 ? String(await direct.put("k", "")) : "held"), {
-      lock,
-    });
-    await direct.delete(lock.fullKey);
-    for (const call of [
-      () => direct.update("k", () => "lost", { lock }),
-      () => direct.update("k", () => KEEP, { lock }),
-      () => direct.stm((stm) => stm.delete("k"), { lock }),
-      () => direct.stm((stm) => stm.get("k"), { lock }),
-    ])
-      await assert.rejects(call, LeaseLostError);
-    assert.equal((await direct.get("k"))?.value, "held");
+    const conflictOnce = async () => (++attempts === 1 ? String(await direct.put("k", "")) : "held");
+    assert.equal((await direct.update("k", conflictOnce, { guard })).value, "held");
+    await guard.release();
+    await assert.rejects(
+      direct.update("k", () => KEEP, { guard }),
+      LeaseLostError,
+    );
+    await assert.rejects(
+      direct.transact((view) => view.get("k"), { guard }),
+      LeaseLostError,
+    );
   });
 
   await run("a watch's revision follows the loop, and advances while its keys are quiet", async () => {
@@ -238,9 +319,9 @@ test("the client's helpers", async (t) => {
 
   await run("a watch from a future revision reports a gap, unless that is allowed", async () => {
     const fromRevision = (await direct.put("k", "")).revision + 2;
-    const ahead = direct.watch({ fromRevision });
+    const ahead = direct.watch({ all: true, fromRevision });
     for (const result of [ahead.ready, ahead.next()]) await assert.rejects(result, { reason: "restored" });
-    using waiting = direct.watch({ fromRevision, allowFuture: true });
+    using waiting = direct.watch({ all: true, fromRevision, allowFutureRevision: true });
     await waiting.ready;
     for (const value of ["1", "2"]) await direct.put("k", value);
     assert.equal((await next(waiting)).revision, fromRevision);
@@ -248,7 +329,7 @@ test("the client's helpers", async (t) => {
 
   await run("withLock rejects with LeaseLostError whatever the loss made its callback throw", async () => {
     const held = direct.withLock("l", (lock) =>
-      Promise.all([direct.leases.revoke(lock), sleep(60_000, undefined, { signal: lock.signal })]),
+      Promise.all([direct.leases.revoke(lock.leaseId), sleep(60_000, undefined, { signal: lock.signal })]),
     );
     await assert.rejects(
       held,
@@ -264,13 +345,12 @@ test("the client's helpers", async (t) => {
     const calls: ((options: { signal: AbortSignal }) => Promise<unknown>)[] = [
       (options) => direct.get("k", options),
       (options) => direct.put("k", "", options),
-      (options) => direct.put("k", "", { ...options, ttlSeconds: 5 }),
       (options) => direct.list(options).toArray(),
       (options) => direct.update("k", () => "", options),
       (options) => direct.session(options),
       (options) => direct.lock("l", options),
-      (options) => direct.watch(options).ready,
-      (options) => direct.mirror(options),
+      (options) => direct.watch({ ...options, all: true }).ready,
+      (options) => direct.cache(options),
       (options) => direct.register("k", "", options),
       (options) => direct.members.list(options),
       (options) => direct.maintenance.snapshot(options)[Symbol.asyncIterator]().next(),
@@ -288,27 +368,27 @@ test("the client's helpers", async (t) => {
 
   await run("the readers of a JSON store skip its locks", async () => {
     const jobs = direct.namespace("jobs/").json();
-    using watch = jobs.watch();
+    using watch = jobs.watch({ all: true });
     await watch.ready;
     await using lock = await jobs.lock("a");
-    await jobs.put("a", 1, { lease: lock });
-    using mirror = await jobs.mirror();
+    await jobs.put("a", 1, { lease: lock.leaseId });
+    using cache = await jobs.cache();
     const [listed] = (await jobs.txn().list().commit()).results;
-    for (const entries of [await jobs.list().toArray(), listed!, [...mirror], (await next(watch)).events])
+    for (const entries of [await jobs.list().toArray(), listed!, [...cache], (await next(watch)).events])
       assert.deepEqual(
         entries.map(({ key }) => key),
         ["a"],
       );
-    await jobs.text().put("b", "", { lease: lock });
+    await jobs.text().put("b", "", { lease: lock.leaseId });
     await assert.rejects(jobs.list().toArray(), { name: "InvalidValueError" });
   });
 
   await run("a key that is not UTF-8 can be passed back to its namespace", async () => {
     const store = direct.namespace("é/");
     for (const byte of [0xfe, 0xff]) await store.put(Uint8Array.of(0xc3, 0xa9, byte), "");
-    using mirror = await store.mirror();
-    assert.equal(mirror.size, 2);
-    for (const { key } of mirror) assert.equal((await store.delete(key)).deleted, 1);
+    using cache = await store.cache();
+    assert.equal(cache.size, 2);
+    for (const { key } of cache) assert.equal((await store.delete(key)).deleted, 1);
     await assert.rejects(store.get("\udcc3\udca9"), TypeError); // a second spelling of "é"
   });
 });

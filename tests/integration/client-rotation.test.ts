@@ -44,7 +44,7 @@ test("a lock, its waiter and a watch outlast a password that the client learns l
   password = "new";
   await Promise.all(reads);
   assert.ok(loads < 20, "the calls share their logins");
-  assert.equal((await etcd.txn().check(lock).put("k", "late").commit()).succeeded, true);
+  await etcd.put("k", "late", { guard: lock });
   assert.equal((await watch.next()).value.events[0].value, "late");
   assert.equal(lock.signal.aborted, false);
   await root.delete(lock.fullKey);
@@ -108,7 +108,7 @@ test("a lock outlasts the replacement of the authority and all certificates", as
   const second = rotate("second");
   tls = { ...second, key: first.key }; // only one of the files is new
   await server.restart();
-  const write = etcd.txn().check(lock).put("k", "v").commit({ timeoutMs: 20_000 });
+  const write = etcd.txn().put("k", "v").commit({ guard: lock, timeoutMs: 20_000 });
   await until(() => errors.some((message) => message.includes("invalid value")));
   tls = second;
   assert.equal((await write).succeeded, true);

@@ -23,7 +23,7 @@ test("each call is published once, with its attempts and outcome and without its
   on(t, "asyncEnd", (call) => calls.push(call));
   const etcd = server.client({ endpoints: ["127.0.0.1:1", clientUrl] });
   await etcd.put("secret", "secret");
-  await assert.rejects(etcd.put("secret", "secret", { lease: 1n }));
+  await assert.rejects(etcd.put("secret", "secret", { lease: "1" }));
   await server.loseResponse(etcd);
   await assert.rejects(etcd.delete("secret"));
   assert.deepEqual(
@@ -36,7 +36,7 @@ test("each call is published once, with its attempts and outcome and without its
     [
       ["etcdserverpb.KV/Put", clientUrl, "ok", undefined],
       ["etcdserverpb.KV/Put", clientUrl, "not-applied", "leaseNotFound"],
-      ["etcdserverpb.KV/DeleteRange", clientUrl, "unknown", "contextDeadlineExceeded"],
+      ["etcdserverpb.KV/DeleteRange", clientUrl, "unknown", "timeout"],
     ],
   );
   assert.deepEqual([calls[0]!.attempts > 1, calls[1]!.attempts], [true, 1]);

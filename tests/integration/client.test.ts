@@ -17,7 +17,7 @@ test("the client in process, on an embedded member", async (t) => {
   const { server } = await startEmbedded(t);
   const open = async (options: object) => {
     const etcd = server.client({ inProcess: true, ...options });
-    await etcd.leases.get(1n); // logs in, as `connect` does
+    await etcd.leases.get("1"); // logs in, as `connect` does
     return etcd;
   };
   await runClientCases(t, open, library);

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { until } from "@etcd-ts/harness";
 import { library, startEmbedded } from "../fixtures/embedded.ts";
 
-const TIMED_OUT = { code: library.Code.DeadlineExceeded, outcome: "unknown" };
+const TIMED_OUT = { reason: "timeout", outcome: "unknown" };
 
 test("a paused leader keeps its connections, is replaced, and catches up when it resumes", async () => {
   await using cluster = await library.startCluster();
@@ -66,7 +66,7 @@ for (const [transport, options] of Object.entries(TRANSPORTS))
 
     await server.loseResponse(etcd);
     assert.equal(await etcd.get("dropped"), undefined);
-    await assert.rejects(etcd.put("k", "", { lease: 1n }), { outcome: "not-applied" });
+    await assert.rejects(etcd.put("k", "", { lease: "1" }), { outcome: "not-applied" });
     await assert.rejects(etcd.put("k", "lost"), TIMED_OUT);
     assert.equal((await other.get("k"))?.value, "lost");
     await etcd.put("k", "next");

@@ -81,8 +81,8 @@ test("the cluster controls work with auth enabled and with fake timers", async (
   const etcd = server.client({ credentials: { user: "root", password: "secret" } });
   const lease = await etcd.leases.grant(3600);
   const { revision } = await etcd.put("k", "v", { lease });
-  await server.expireLease(lease.id);
-  await assert.rejects(server.expireLease(lease.id), /lease not found/);
+  await server.expireLease(lease);
+  await assert.rejects(server.expireLease(lease), /lease not found/);
   assert.equal(await server.compact(), revision + 1);
   await assert.rejects(etcd.get("k", { revision }), /compacted/);
   const socket = connect(portOf(server), "127.0.0.1");
@@ -155,14 +155,14 @@ test("process.exit() during a start ends the process with its code", async () =>
 test("errors and sessions pass between the library's client and another copy", async () => {
   await using server = await startEtcd();
   const etcd = server.client();
-  await assert.rejects(etcd.put("k", "v", { lease: 1n }), client.RequestError);
+  await assert.rejects(etcd.put("k", "v", { lease: "1" }), client.RequestError);
   await etcd.put("k", "not JSON");
   await assert.rejects(etcd.json().get("k"), client.InvalidValueError);
   assert.ok(new library.WatchGapError("compacted", 1) instanceof client.WatchGapError);
-  assert.ok(new library.LeaseLostError(1n, "") instanceof client.LeaseLostError);
+  assert.ok(new library.LeaseLostError("1", "") instanceof client.LeaseLostError);
   class Subclass extends client.LeaseLostError {}
   for (const type of [Subclass, client.RequestError])
-    assert.ok(!(new library.LeaseLostError(1n, "") instanceof type));
+    assert.ok(!(new library.LeaseLostError("1", "") instanceof type));
   await using other = await client.connect({ endpoints: server.endpoints });
   await etcd.put("k", "", { lease: await other.session() });
 });

@@ -1,31 +1,14 @@
 /** The part of the public API that is the same in every runtime. */
 
-export {
-  AlarmAction,
-  AlarmType,
-  Code,
-  CompareResult,
-  CompareTarget,
-  DowngradeAction,
-  decodeEvent,
-  decodeKeyValue,
-  EventType,
-  FilterType,
-  type HashKVResponse,
-  type Member,
-  PermissionType,
-  type ResponseHeader,
-  SortOrder,
-  SortTarget,
-  type StatusResponse,
-} from "@etcd-ts/proto";
+export type { HashKVResponse, Member, StatusResponse } from "@etcd-ts/proto";
 export type { Access, Auth, PermissionRange, RolePermission } from "./admin/auth.ts";
 export type { Alarm, Maintenance, MemberOptions } from "./admin/maintenance.ts";
 export type { Members } from "./admin/members.ts";
-export type { Election, Leadership } from "./concurrency/election.ts";
-export type { Lock, LockOptions } from "./concurrency/lock.ts";
-export type { CommonOptions, Etcd } from "./etcd.ts";
+export type { Election, Leadership, RunOptions } from "./concurrency/election.ts";
+export { type Lock, LockedError, type LockOptions } from "./concurrency/lock.ts";
+export type { Etcd } from "./etcd.ts";
 export { type GatewayOptions, gateway } from "./gateway/gateway-channel.ts";
+export type { Cache, CacheOptions } from "./kv/cache.ts";
 export type {
   Change,
   DeleteEvent,
@@ -35,35 +18,23 @@ export type {
   Watcher,
   WatchOptions,
 } from "./kv/changes.ts";
-export type {
-  Entry,
-  ExplicitRange,
-  Key,
-  KeyInfo,
-  KeyRange,
-  LeaseOption,
-  StoreReference,
-} from "./kv/keyspace.ts";
+export type { Guard, WriteOptions } from "./kv/guard.ts";
+export type { Entry, Key, KeyInfo, KeyRange, LeaseOption } from "./kv/keyspace.ts";
 export type { Listing, ListOptions, ReadOptions } from "./kv/listing.ts";
-export type { Mirror, MirrorOptions } from "./kv/mirror.ts";
-export type { UpdateOptions } from "./kv/optimistic.ts";
-export type { Stm } from "./kv/stm.ts";
-export type { Comparable, Guard, Transaction, TransactionResult } from "./kv/transaction.ts";
+export type { TransactionView } from "./kv/transact.ts";
+export type { Transaction, TransactionResult } from "./kv/transaction.ts";
 export { DELETE, KEEP, type UpdateAction, type UpdateResult } from "./kv/update.ts";
-export { InvalidValueError, type Schema, type SchemaResult, type ValueCodec } from "./kv/value-codec.ts";
+export { InvalidValueError, type Schema, type ValueCodec } from "./kv/value-codec.ts";
 export { LeaseLostError } from "./lease/keep-alive.ts";
-export type { Lease, LeaseInfo, LeaseReference, Leases } from "./lease/leases.ts";
-export type { Registration, RunOptions } from "./lease/registration.ts";
+export type { Lease } from "./lease/lease-id.ts";
+export type { LeaseInfo, Leases } from "./lease/leases.ts";
+export type { Registration } from "./lease/registration.ts";
 export type { Session, SessionOptions } from "./lease/session.ts";
 export type { CallTrace } from "./rpc/call-trace.ts";
-export type { Channel, ChannelCall, ChannelCallOptions, ChannelListener } from "./rpc/channel.ts";
-export type { ClientStream } from "./rpc/client-stream.ts";
 export type { Credentials } from "./rpc/credentials.ts";
-export type { RawApi, RawService } from "./rpc/raw-api.ts";
 export { type ErrorReason, type Outcome, RequestError } from "./rpc/request-error.ts";
-export type { PartialMessage } from "./rpc/request-message.ts";
-export type { Provider } from "./rpc/rotating-secret.ts";
-export type { CallOptions, FailedAttempt, RequestOptions } from "./rpc/rpc-client.ts";
-export type { DeleteResult, PutOptions, Store, WriteResult } from "./store.ts";
+export type { FailedAttempt, RequestOptions } from "./rpc/rpc-client.ts";
+export type { WaitOptions } from "./rpc/time-budget.ts";
+export type { DeleteResult, Store, WriteResult } from "./store.ts";
 export { WatchGapError } from "./watch/resumable-watch.ts";
 export type { Subscription } from "./watch/subscription.ts";

@@ -12,6 +12,7 @@ import { gateway, pageOrigin } from "./gateway/gateway-channel.ts";
 import { checkOptions } from "./runtime/arguments.ts";
 
 export * from "./api.ts";
+export type { CommonOptions as ConnectOptions } from "./etcd.ts";
 
 /** Creates a client, logs in, and waits until a member responds. */
 export async function connect(options: CommonOptions = {}): Promise<Etcd> {

@@ -64,7 +64,7 @@ test("a watch resumes after its last complete event or progress, and never earli
     onDrain() {},
   }));
   const seen: string[] = [];
-  for await (const { revision, events } of etcd.watch({ fromRevision: 1 }))
+  for await (const { revision, events } of etcd.watch({ all: true, fromRevision: 1 }))
     if (seen.push(`${events.length} at ${revision}`) === 3) break;
   assert.deepEqual(seen, ["1 at 7", "2 at 9", "1 at 21"]);
   assert.deepEqual(starts, [1, 8, 8, 21, 21]);
@@ -86,7 +86,7 @@ test("a watch delivers the complete revisions of a fragment before the next arri
     onCancel() {},
     onDrain() {},
   }));
-  const watch = etcd.watch({ fromRevision: 1 });
+  const watch = etcd.watch({ all: true, fromRevision: 1 });
   assert.deepEqual([(await watch.next()).value.revision, watch.revision], [7, 7]);
   send({ fragment: true, events: [event(8)] });
   send({ events: [event(8), event(9)] });
@@ -114,21 +114,6 @@ test("a failed revocation is repeated after close has returned", async (t) => {
   await finished;
 });
 
-test("a put with a TTL keeps its lease if it may have been applied", async (t) => {
-  const { server, etcd } = setUp(t);
-  const { leaseGrant, leaseRevoke } = LeaseService.methods;
-  const { code, message } = ERRORS.timeout;
-  let revocations = 0;
-  server.addUnary(leaseGrant.path, (call) =>
-    call.respond(leaseGrant.response.encode(leaseGrant.response.create({ id: 1n, ttl: 30 }))),
-  );
-  server.addUnary(KVService.methods.put.path, (call) => call.fail(code, message));
-  server.addUnary(leaseRevoke.path, (call) => call.fail(Code.NotFound, `${++revocations}`));
-  await assert.rejects(etcd.put("k", "", { ttlSeconds: 30 }), { outcome: "unknown" });
-  await etcd.close();
-  assert.equal(revocations, 0);
-});
-
 test("a watch is current only within three intervals of a read, even before a timer fires", (t) => {
   const { client } = setUp(t).etcd.keyspace;
   const start = (observedAtMs: number, probeIntervalMs: number) => {
@@ -143,7 +128,7 @@ test("a watch is current only within three intervals of a read, even before a ti
   assert.equal(blocked.isCurrent, false);
 });
 
-test("a mirror outlasts an invalid token, but not the rejection of a fixed password", async () => {
+test("a cache outlasts an invalid token, but not the rejection of a fixed password", async () => {
   const server = new GrpcServer({});
   const { authenticate } = AuthService.methods;
   let logins = 0;
@@ -155,7 +140,7 @@ test("a mirror outlasts an invalid token, but not the rejection of a fixed passw
   server.addUnary(KVService.methods.range.path, (call) => call.fail(code, message));
   const credentials = { user: "a", password: "b" };
   await using etcd = createClient({ credentials, channel: () => new LocalChannel(server) });
-  await assert.rejects(etcd.mirror(), { reason: "authFailed" });
+  await assert.rejects(etcd.cache(), { reason: "authFailed" });
 });
 
 test("a write is retried only after a definite rejection, and its error has the outcome", async (t) => {

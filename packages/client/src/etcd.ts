@@ -45,6 +45,12 @@ export interface CommonOptions {
   readonly maxRequestBytes?: number | undefined;
   /** Adds the voting members' advertised URLs to the endpoints this often. Default: never. */
   readonly discoveryIntervalMs?: number | undefined;
+  /**
+   * Receives the errors that no promise can report: a lost session, lock or leadership, an invalid
+   * value in a cache, and the error that has ended a cache or a registration. Default: prints a
+   * warning with `console.warn`.
+   */
+  readonly onError?: ((error: unknown) => void) | undefined;
   /** Called for each failed attempt of a request, for logging. */
   readonly onFailedAttempt?: ((failure: FailedAttempt) => void) | undefined;
   /** Replaces the transport, for example with `gateway()`. */
@@ -68,6 +74,7 @@ export const COMMON_RULES: Rules = {
   timeoutMs: DURATION,
   maxRequestBytes: POSITIVE,
   discoveryIntervalMs: DURATION,
+  onError: FUNCTION,
   onFailedAttempt: FUNCTION,
   channel: FUNCTION,
 };
@@ -105,7 +112,11 @@ export class Etcd extends Store<string> {
 
   /** Grants a lease, and renews it until the session is closed or lost. */
   async session(options: SessionOptions = {}): Promise<Session> {
-    return await this.sessions.open(checkOptions(options, { ...REQUEST_RULES, ttlSeconds: POSITIVE }));
+    const session = await this.sessions.open(
+      checkOptions(options, { ...REQUEST_RULES, ttlSeconds: POSITIVE }),
+    );
+    this.sessions.reportLoss(session);
+    return session;
   }
 
   /** @internal */

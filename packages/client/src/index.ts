@@ -1,6 +1,6 @@
 /**
- * The client library. Start at `connect`. `node.ts` and `browser.ts` are what is published; this
- * file adds the protocol-level layer, for the programs of this repository.
+ * The client library. Start at `connect`. `node.ts`, `browser.ts` and `raw.ts` are published;
+ * this file adds the protocol-level layer, for the programs of this repository.
  */
 
 export type { ConnectionChange } from "@etcd-ts/grpc";
@@ -11,8 +11,8 @@ export { splitEndpoint, type Transport } from "./endpoint.ts";
 export { createHttpGet, type HttpGet } from "./http-get.ts";
 export { prefixEnd, ZERO } from "./kv/keyspace.ts";
 export { KeepAlive, keepGranted } from "./lease/keep-alive.ts";
-export { leaseId } from "./lease/leases.ts";
 export * from "./node.ts";
+export * from "./raw.ts";
 export { syncEndpoints } from "./rpc/endpoint-sync.ts";
 export { MOVED } from "./rpc/link.ts";
 export { rawApi } from "./rpc/raw-api.ts";

@@ -1,9 +1,17 @@
 /** The methods for keys, watches, locks and elections. Checks arguments, and delegates the rest. */
 
 import { EMPTY_BYTES } from "@etcd-ts/base";
-import { createDeleteRangeRequest, createRangeRequest, KVService, type RangeRequest } from "@etcd-ts/proto";
+import {
+  createDeleteRangeRequest,
+  createRangeRequest,
+  type DeleteRangeResponse,
+  KVService,
+  type RangeRequest,
+  type RequestOp,
+} from "@etcd-ts/proto";
 import { Election } from "./concurrency/election.ts";
 import { acquire, Lock, type LockOptions, whileHolding } from "./concurrency/lock.ts";
+import { Cache, type CacheOptions } from "./kv/cache.ts";
 import {
   type Change,
   type FollowOptions,
@@ -13,6 +21,7 @@ import {
   type WatchOptions,
   watch,
 } from "./kv/changes.ts";
+import { commitGuarded, WRITE_RULES, type WriteOptions } from "./kv/guard.ts";
 import {
   type ByteRange,
   type Entry,
@@ -26,16 +35,13 @@ import {
   RANGE_RULES,
 } from "./kv/keyspace.ts";
 import { createListing, type Listing, type ListOptions, type ReadOptions, readPages } from "./kv/listing.ts";
-import { Mirror, type MirrorOptions } from "./kv/mirror.ts";
-import type { UpdateOptions } from "./kv/optimistic.ts";
-import { runStm, type Stm } from "./kv/stm.ts";
+import { runTransact, type TransactionView } from "./kv/transact.ts";
 import { Transaction } from "./kv/transaction.ts";
 import { runUpdate, type UpdateAction, type UpdateResult } from "./kv/update.ts";
 import { BYTES_CODEC, jsonCodec, type Schema, TEXT_CODEC, type ValueCodec } from "./kv/value-codec.ts";
-import { putExpiring } from "./lease/expiring-put.ts";
-import { Registration, type RunOptions } from "./lease/registration.ts";
+import { Registration } from "./lease/registration.ts";
 import type { SessionRegistry } from "./lease/session.ts";
-import type { RequestOptions } from "./rpc/rpc-client.ts";
+import type { WaitOptions } from "./rpc/time-budget.ts";
 import {
   BOOLEAN,
   check,
@@ -46,7 +52,6 @@ import {
   oneOf,
   POSITIVE,
   REQUEST_RULES,
-  RUN_RULES,
   SIGNAL,
   STRING,
 } from "./runtime/arguments.ts";
@@ -64,21 +69,16 @@ export interface DeleteResult extends WriteResult {
   readonly deleted: number;
 }
 
-/** The options of `put`. Of `lease`, `keepLease` and `ttlSeconds`, at most one can be set. */
-export interface PutOptions extends LeaseOption, RequestOptions {
-  /** Deletes the key after this long, unless it is written again. Each such put grants a lease. */
-  readonly ttlSeconds?: number | undefined;
-}
-
 const READ_RULES = { ...REQUEST_RULES, revision: POSITIVE, serializable: BOOLEAN };
-const PUT_RULES = { ...REQUEST_RULES, ...LEASE_RULES, ttlSeconds: POSITIVE };
+const PUT_RULES = { ...WRITE_RULES, ...LEASE_RULES };
 const COUNT_RULES = { ...RANGE_RULES, ...READ_RULES };
 const KEYS_RULES = { ...COUNT_RULES, limit: POSITIVE, reverse: BOOLEAN, pageSize: POSITIVE };
 const LIST_RULES = { ...KEYS_RULES, onInvalid: FUNCTION };
 const FOLLOW_RULES = {
   key: KEY,
   ...RANGE_RULES,
-  previous: BOOLEAN,
+  all: BOOLEAN,
+  includePrevious: BOOLEAN,
   signal: SIGNAL,
   onInvalid: FUNCTION,
   progressIntervalMs: DURATION,
@@ -86,10 +86,10 @@ const FOLLOW_RULES = {
 const WATCH_RULES = {
   ...FOLLOW_RULES,
   fromRevision: POSITIVE,
-  allowFuture: BOOLEAN,
-  only: oneOf("put", "delete"),
+  allowFutureRevision: BOOLEAN,
+  eventType: oneOf("put", "delete"),
 };
-const MIRROR_RULES = { ...RANGE_RULES, signal: SIGNAL, onChange: FUNCTION, onInvalid: FUNCTION };
+const CACHE_RULES = { ...RANGE_RULES, ...REQUEST_RULES, onChange: FUNCTION, onInvalid: FUNCTION };
 
 /**
  * The keys under a prefix, with values of type `V`. Stores are cheap, immutable views that share
@@ -157,25 +157,21 @@ export class Store<V> {
   /**
    * Writes a key. If the request fails, the error's `outcome` says whether it may have happened.
    */
-  async put(key: Key, value: V, options: PutOptions = {}): Promise<WriteResult> {
+  async put(key: Key, value: V, options: LeaseOption & WriteOptions = {}): Promise<WriteResult> {
     const request = this.keyspace.putRequest(key, value, checkOptions(options, PUT_RULES));
-    const { client } = this.keyspace;
-    const { ttlSeconds } = options;
-    if (ttlSeconds !== undefined && (options.lease !== undefined || options.keepLease))
-      throw new TypeError("ttlSeconds cannot be combined with lease or keepLease");
-    const { header } = await (ttlSeconds === undefined
-      ? client.invoke(KVService.methods.put, request, options)
-      : putExpiring(client, this.sessions, request, ttlSeconds, options));
+    const { header } = await (options.guard === undefined
+      ? this.keyspace.client.invoke(KVService.methods.put, request, options)
+      : this.commit({ case: "requestPut", value: request }, options));
     return { revision: header!.revision };
   }
 
   /** Deletes a key, if it exists. */
-  async delete(key: Key, options: RequestOptions = {}): Promise<DeleteResult> {
+  async delete(key: Key, options: WriteOptions = {}): Promise<DeleteResult> {
     return await this.remove({ key: this.keyspace.key(key) }, options);
   }
 
   /** Deletes a range atomically. Deleting the whole namespace requires `{ all: true }`. */
-  async deleteRange(range: ExplicitRange, options: RequestOptions = {}): Promise<DeleteResult> {
+  async deleteRange(range: ExplicitRange, options: WriteOptions = {}): Promise<DeleteResult> {
     return await this.remove(this.keyspace.explicitRange(range), options);
   }
 
@@ -209,12 +205,12 @@ export class Store<V> {
   /**
    * Replaces a value with the result of `change`, which receives undefined for an absent key, and
    * can also return `DELETE` or `KEEP`. The key keeps its lease. `change` runs again after a
-   * concurrent write, but never after an error.
+   * concurrent write, but never after an error. `timeoutMs` limits all attempts together.
    */
   async update<Next extends V | UpdateAction = V>(
     key: Key,
     change: (current: V | undefined) => Next | Promise<Next>,
-    options: UpdateOptions = {},
+    options: WriteOptions = {},
   ): Promise<UpdateResult<Next extends symbol ? V | undefined : V>> {
     const result = await runUpdate(this.keyspace, key, check("the callback", change, FUNCTION), options);
     // Only `DELETE` and `KEEP` can leave the key absent.
@@ -222,30 +218,30 @@ export class Store<V> {
   }
 
   /**
-   * Runs `body` as a serializable transaction over several keys. It runs again if a key that it
+   * Like `update`, for several keys: runs `body` as a serializable transaction. It runs again if a key that it
    * read has changed, so it must have no other side effects. If it throws, nothing is written.
    * The server's `--max-txn-ops` (128) limits the keys read, and the keys written.
    */
-  async stm<Result>(
-    body: (stm: Stm<V>) => Result | Promise<Result>,
-    options: UpdateOptions = {},
+  async transact<Result>(
+    body: (view: TransactionView<V>) => Result | Promise<Result>,
+    options: WriteOptions = {},
   ): Promise<Result> {
     check("the callback", body, FUNCTION);
-    return await runStm(this.keyspace, body, options);
+    return await runTransact(this.keyspace, body, options);
   }
 
   /**
    * Delivers every revision that changes the selected keys, once and in order, across reconnects.
    * Throws a `WatchGapError` if that has become impossible.
    */
-  watch(options?: WatchOptions): Watcher<V>;
+  watch(options: WatchOptions): Watcher<V>;
   watch(options: WatchOptions = {}, callback?: unknown): Watcher<V> {
     rejectCallback(callback);
     return watch(this.keyspace, checkOptions(options, WATCH_RULES));
   }
 
   /** Delivers the current entries as a reset, then every change, and a new reset after a gap. */
-  follow(options?: FollowOptions): Subscription<Reset<V> | Change<V>>;
+  follow(options: FollowOptions): Subscription<Reset<V> | Change<V>>;
   follow(options: FollowOptions = {}, callback?: unknown): Subscription<Reset<V> | Change<V>> {
     rejectCallback(callback);
     return follow(this.keyspace, checkOptions(options, FOLLOW_RULES));
@@ -253,21 +249,23 @@ export class Store<V> {
 
   /**
    * Keeps a local copy of a range, through any outage, until it is closed. Resolves when the copy
-   * is complete, however long that takes.
+   * is complete.
    */
-  async mirror(options: MirrorOptions<V> = {}): Promise<Mirror<V>> {
-    return await new Mirror(this.keyspace, checkOptions(options, MIRROR_RULES)).start();
+  async cache(options: CacheOptions<V> = {}): Promise<Cache<V>> {
+    return await new Cache(this.keyspace, checkOptions(options, CACHE_RULES)).start();
   }
 
   /**
-   * Keeps a key in existence, through any outage, until the registration is closed or the process
-   * dies. Resolves when the key is first stored, however long that takes.
+   * Keeps a key in existence, through any outage, until the registration is closed. Resolves when
+   * the key is first stored. It outlives the process by `ttlSeconds` (default: 30).
    */
-  async register(key: Key, value: V, options: RunOptions = {}): Promise<Registration<V>> {
-    checkOptions(options, RUN_RULES);
-    const registration = new Registration(this.keyspace, this.sessions, key, value, options);
-    await registration.stored();
-    return registration;
+  async register(
+    key: Key,
+    value: V,
+    options: WaitOptions & { readonly ttlSeconds?: number | undefined } = {},
+  ): Promise<Registration<V>> {
+    checkOptions(options, { ...REQUEST_RULES, ttlSeconds: POSITIVE });
+    return await new Registration(this.keyspace, key, value).start(this.sessions, options);
   }
 
   /**
@@ -276,15 +274,8 @@ export class Store<V> {
    * locks.
    */
   async lock(name: Key, options: LockOptions = {}): Promise<Lock> {
-    const claim = { name, value: EMPTY_BYTES, waits: true, holder: "handle" } as const;
-    return new Lock((await acquire(this.keyspace, this.sessions, claim, options))!);
-  }
-
-  /** Acquires a lock if it is free. Returns undefined otherwise. */
-  async tryLock(name: Key, options: LockOptions = {}): Promise<Lock | undefined> {
-    const claim = { name, value: EMPTY_BYTES, waits: false, holder: "handle" } as const;
-    const ownership = await acquire(this.keyspace, this.sessions, claim, options);
-    return ownership && new Lock(ownership);
+    const claim = { name, value: EMPTY_BYTES, holder: "handle" } as const;
+    return new Lock(await acquire(this.keyspace, this.sessions, claim, options));
   }
 
   /** Runs `body` with a lock. Rejects with a `LeaseLostError` if the lock was lost meanwhile. */
@@ -294,8 +285,8 @@ export class Store<V> {
     options: LockOptions = {},
   ): Promise<Result> {
     check("the callback", body, FUNCTION);
-    const claim = { name, value: EMPTY_BYTES, waits: true, holder: "callback" } as const;
-    return await whileHolding(new Lock((await acquire(this.keyspace, this.sessions, claim, options))!), body);
+    const claim = { name, value: EMPTY_BYTES, holder: "callback" } as const;
+    return await whileHolding(new Lock(await acquire(this.keyspace, this.sessions, claim, options)), body);
   }
 
   /** The election of this name. Its candidates publish values of this store's type. */
@@ -309,13 +300,18 @@ export class Store<V> {
     return this.keyspace.client.invoke(KVService.methods.range, request, options);
   }
 
-  private async remove(range: Partial<ByteRange>, options: RequestOptions): Promise<DeleteResult> {
-    const { header, deleted } = await this.keyspace.client.invoke(
-      KVService.methods.deleteRange,
-      createDeleteRangeRequest(range),
-      checkOptions(options, REQUEST_RULES),
-    );
-    return { revision: header!.revision, deleted };
+  private async remove(range: Partial<ByteRange>, options: WriteOptions): Promise<DeleteResult> {
+    const request = createDeleteRangeRequest(range);
+    if (checkOptions(options, WRITE_RULES).guard === undefined) {
+      const response = await this.keyspace.client.invoke(KVService.methods.deleteRange, request, options);
+      return { revision: response.header!.revision, deleted: response.deleted };
+    }
+    const { header, responses } = await this.commit({ case: "requestDeleteRange", value: request }, options);
+    return { revision: header!.revision, deleted: (responses[0]!.value as DeleteRangeResponse).deleted };
+  }
+
+  private commit(operation: RequestOp, options: WriteOptions) {
+    return commitGuarded(this.keyspace.client, { compare: [], success: [operation], failure: [] }, options);
   }
 }
 

@@ -56,7 +56,7 @@ const pagesInFlight = new Map<string, ReturnType<typeof getPage>>();
 
 export const keyReader = (abort?: AbortSignal, spans = identity.value!.readable) =>
   new KeyReader(etcd.raw.kv, spans, abort);
-export const reasonOf = (error: unknown) => (error instanceof RequestError ? error.reason : undefined);
+export const reasonOf = (error: unknown) => (error instanceof RequestError ? error.errorName : undefined);
 export const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** Connects, and keeps `state` current for as long as the page is open. */

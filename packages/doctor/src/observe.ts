@@ -6,7 +6,7 @@
  */
 
 import { errorMessage } from "@etcd-ts/base";
-import type { RawApi } from "@etcd-ts/client/browser";
+import type { RawApi } from "@etcd-ts/client/raw";
 import type { Member, StatusResponse } from "@etcd-ts/proto";
 import { Metrics } from "./metrics.ts";
 import { type Text, t, verbatim } from "./text.ts";

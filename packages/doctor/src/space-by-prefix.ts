@@ -1,8 +1,8 @@
 /** Space by prefix, from the member's own scan or, on upstream, from reading the keys. */
 
 import { concatBytes } from "@etcd-ts/base";
-import type { CallOptions, RawApi } from "@etcd-ts/client/browser";
 import { prefixEnd, ZERO } from "@etcd-ts/client/keyspace";
+import type { CallOptions, RawApi } from "@etcd-ts/client/raw";
 import {
   Code,
   DEFAULT_PREFIXES,

@@ -71,8 +71,8 @@ function healthHandler(client: RpcClient): Handler {
     try {
       await client.unary(KVService.methods.range, { key: utf8Bytes("a") }, { timeoutMs: HEALTH_TIMEOUT_MS });
     } catch (error) {
-      const reason = error instanceof RequestError ? error.reason : undefined;
-      if (reason !== "permissionDenied" && reason !== "userEmpty")
+      const name = error instanceof RequestError ? error.errorName : undefined;
+      if (name !== "permissionDenied" && name !== "userEmpty")
         return respondWithError(
           exchange,
           503,

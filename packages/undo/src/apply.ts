@@ -56,14 +56,14 @@ export async function applyUndo(cluster: Cluster, plan: Plan, onProgress?: (coun
       }
       keysMax = Math.min(2 * keysMax, limits.keys);
     } catch (error) {
-      const { reason } = error as RequestError;
+      const { errorName: name } = error as RequestError;
       const isTooLarge = exceedsSizeLimit(error as RequestError);
-      if (batch.length > 1 && (isTooLarge || reason === "tooManyOps" || reason === "leaseNotFound")) {
+      if (batch.length > 1 && (isTooLarge || name === "tooManyOps" || name === "leaseNotFound")) {
         keysMax = batch.length >> 1;
         if (isTooLarge) limits.bytes = bytes >> 1;
-        if (reason === "tooManyOps") limits.keys = keysMax;
+        if (name === "tooManyOps") limits.keys = keysMax;
       } else if (isTooLarge) batch[0]!.state = "tooLarge";
-      else if (reason === "leaseNotFound") lostLeases.add(batch[0]!.old!.lease);
+      else if (name === "leaseNotFound") lostLeases.add(batch[0]!.old!.lease);
       else throw error;
     }
     while (next < changes.length && changes[next]!.state !== "pending") next++;
@@ -73,8 +73,8 @@ export async function applyUndo(cluster: Cluster, plan: Plan, onProgress?: (coun
 }
 
 /** gRPC rejects a request that is much too large before etcd sees it, and with another error. */
-export const exceedsSizeLimit = ({ reason, message }: RequestError) =>
-  reason === "requestTooLarge" || /message larger than max/.test(message);
+export const exceedsSizeLimit = ({ errorName, message }: RequestError) =>
+  errorName === "requestTooLarge" || /message larger than max/.test(message);
 
 /** The order of writing: 0 creates a key, 1 replaces a value, and 2 deletes a key. */
 export const phaseOf = ({ old, modRevision }: Change) => (!old ? 2 : modRevision === 0 ? 0 : 1);

@@ -1,8 +1,8 @@
 /** Reads the keys, history and leases of the live cluster, with calls that upstream has too. */
 
 import { compareBytes, concatBytes, equalBytes } from "@etcd-ts/base";
-import type { RawApi } from "@etcd-ts/client/browser";
 import { ZERO } from "@etcd-ts/client/keyspace";
+import type { RawApi } from "@etcd-ts/client/raw";
 import { decodeEvent, decodeKeyValue, EventType, FilterType, type KeyValue } from "@etcd-ts/proto";
 
 export interface Cluster {

@@ -32,7 +32,7 @@ for (const { name, program, skip } of SERVERS)
       cluster.members.map(({ clientUrl }) => clientUrl),
     );
     const { leader } = await maintenance.status();
-    const { id } = await members.add([learner.peerUrl], { learner: true });
+    const { id } = await members.add([learner.peerUrl], { isLearner: true });
     await assert.rejects(members.promote(id), { reason: "learnerNotReady", outcome: "not-applied" });
     await learner.start();
     await eventually(() => members.promote(id));

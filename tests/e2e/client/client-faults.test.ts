@@ -11,7 +11,7 @@ import { syncBuiltinESMExports } from "node:module";
 import { describe, type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { IS_LONG } from "@etcd-ts/base/testing";
-import { connect, type Etcd, LeaseLostError, type Lock, ResumableWatch } from "@etcd-ts/client";
+import { connect, type Etcd, type Leadership, LeaseLostError, ResumableWatch } from "@etcd-ts/client";
 import {
   CertificateDirectory,
   Cluster,
@@ -202,8 +202,8 @@ async function lockScenarios(t: TestContext, program: string, etcdctl: string): 
     const leader = await etcd.election("10").campaign("a");
     const failed = assert.rejects(etcd.election("10").campaign("b", { ttlSeconds: 36_000 }), LeaseLostError);
     await queued(etcd, "10", 2);
-    for await (const { lease } of etcd.list({ prefix: "10/" }))
-      if (lease !== leader.lease) await etcd.leases.revoke(lease);
+    for await (const { leaseId } of etcd.list({ prefix: "10/" }))
+      if (leaseId !== leader.leaseId) await etcd.leases.revoke(leaseId!);
     await failed;
   });
 
@@ -221,7 +221,7 @@ async function lockScenarios(t: TestContext, program: string, etcdctl: string): 
       child.kill("SIGHUP");
       assert.equal(String(await Promise.race([once(child.stdout, "data"), exit])), "hangup\n", signal);
     }
-    assert.equal(await etcd.tryLock("signals"), undefined);
+    await assert.rejects(etcd.lock("signals", { ifAvailable: true }), { name: "LockedError" });
     child.kill("SIGQUIT");
     assert.deepEqual([await exit, await etcd.count({ prefix: "signals/" })], [[7, null], 0]);
   });
@@ -232,7 +232,7 @@ async function lockScenarios(t: TestContext, program: string, etcdctl: string): 
       const etcd = await clientOf(t, member.clientUrl);
       const session = await etcd.session();
       const lock = await etcd.lock("13");
-      assert.equal(await etcd.tryLock("13"), undefined);
+      await assert.rejects(etcd.lock("13", { ifAvailable: true }), { name: "LockedError" });
       const flags = [...LONG_TIMEOUTS, `--endpoints=${member.clientUrl}`];
       const other = mustRun(etcdctl, [...flags, "lock", "13", "printenv", "ETCD_LOCK_REV"]);
       await queued(etcd, "13", 2);
@@ -240,8 +240,8 @@ async function lockScenarios(t: TestContext, program: string, etcdctl: string): 
       await queued(etcd, "13", 3);
       await lock.release();
       assert.ok(lock.fencingToken < Number(await other) && Number(await other) < (await last));
-      await etcd.raw.lock.lock({ name: Buffer.from("13"), lease: session.id });
-      assert.equal(await etcd.tryLock("13"), undefined);
+      await etcd.raw.lock.lock({ name: Buffer.from("13"), lease: BigInt(`0x${session.leaseId}`) });
+      await assert.rejects(etcd.lock("13", { ifAvailable: true }), { name: "LockedError" });
     },
   );
 }
@@ -306,9 +306,9 @@ async function callScenarios(t: TestContext, program: string): Promise<void> {
     const session = await etcd.session({ ttlSeconds: 8, timeoutMs: 5000, signal: controller.signal });
     controller.abort();
     const longer = await etcd.leases.grant(9);
-    await until(async () => (await etcd.leases.get(longer.id)) === undefined);
-    assert.ok(!session.signal.aborted && (await etcd.leases.get(session.id)));
-    await etcd.leases.revoke(session.id);
+    await until(async () => (await etcd.leases.get(longer)) === undefined);
+    assert.ok(!session.signal.aborted && (await etcd.leases.get(session)));
+    await etcd.leases.revoke(session);
     assert.match(String(await abortReason(session.signal)), /revoked/);
   });
 
@@ -316,7 +316,7 @@ async function callScenarios(t: TestContext, program: string): Promise<void> {
     await assert.rejects(connect({ endpoints: "127.0.0.1:1", timeoutMs: 100 }), { name: "RequestError" });
     const body = `await connect({ endpoints: "127.0.0.1:1", timeoutMs: 100 }).catch(() => {});
       await etcd.lock("18");
-      etcd.watch();
+      etcd.watch({ all: true });
       const all = Promise.allSettled([etcd.lock("18"), etcd.watch({ key: "none" }).next(),
         etcd.maintenance.status({ endpoint: "127.0.0.1:1", timeoutMs: Infinity })]);
       await etcd.close();
@@ -362,19 +362,13 @@ async function clusterScenarios(t: TestContext, program: string): Promise<void> 
     t.after(() => stop.abort());
     const terms: AbortSignal[] = [];
     let overlaps = 0;
-    const lead = ({ signal }: Lock) => {
+    const lead = ({ signal }: Leadership<string>) => {
       overlaps += terms.filter(({ aborted }) => !aborted).length;
       terms.push(signal);
       return abortReason(signal);
     };
-    const campaign = async (etcd: Etcd) => {
-      while (!stop.signal.aborted)
-        await etcd
-          .election("11")
-          .withLeadership("", lead, { ttlSeconds: 4 })
-          .catch(() => {});
-    };
-    for (const url of urls) void campaign(await clientOf(t, url));
+    for (const url of urls)
+      void (await clientOf(t, url)).election("11").run("", lead, { ttlSeconds: 4, signal: stop.signal });
     await until(() => terms.length > 0);
     await Promise.all(members.map((member) => member.end()));
     await sleep(OUTAGE_MS);

@@ -21,11 +21,11 @@ async function leaseScenarios(t: TestContext, program: string): Promise<void> {
 
   await t.test("the library and etcdctl renew a lease once", async () => {
     const lease = await etcd.leases.grant(600);
-    assert.deepEqual(await etcd.leases.renew(lease.id), lease);
-    const args = [...flags, "lease", "keep-alive", "--once", lease.id.toString(16)];
+    assert.deepEqual(await etcd.leases.renew(lease), lease);
+    const args = [...flags, "lease", "keep-alive", "--once", lease.leaseId];
     assert.match(await mustRun(ours("etcdctl"), args), /keepalived with TTL\(600\)/);
-    await etcd.leases.revoke(lease.id);
-    await assert.rejects(etcd.leases.renew(lease.id), { reason: "leaseNotFound" });
+    await etcd.leases.revoke(lease);
+    await assert.rejects(etcd.leases.renew(lease), { reason: "leaseNotFound" });
   });
 
   await t.test("etcdctl lock stops its command and fails when its lease is revoked", async () => {
@@ -33,7 +33,7 @@ async function leaseScenarios(t: TestContext, program: string): Promise<void> {
     const args = [...flags, "lock", "--ttl=3600", "job", "--", "sh", "-c", script, ours("etcdctl")];
     const result = runCommand(ours("etcdctl"), args);
     await until(async () => (await etcd.get("started")) !== undefined);
-    for await (const { lease } of etcd.list({ prefix: "job/" })) await etcd.leases.revoke(lease);
+    for await (const { leaseId } of etcd.list({ prefix: "job/" })) await etcd.leases.revoke(leaseId!);
     const { code, stderr } = await result;
     assert.deepEqual([code, stderr], [1, "Error: session expired\n"]);
   });
@@ -68,7 +68,7 @@ async function leaseScenarios(t: TestContext, program: string): Promise<void> {
 async function assertSessionsLast({ leases }: Etcd, clients: readonly Etcd[]): Promise<void> {
   const sessions = await Promise.all(clients.map((client) => client.session({ ttlSeconds: 6 })));
   const longer = await leases.grant(7);
-  await until(async () => (await leases.get(longer.id)) === undefined);
+  await until(async () => (await leases.get(longer)) === undefined);
   for (const { signal } of sessions) assert.ifError(signal.reason);
   await Promise.all(sessions.map((session) => session.close()));
 }
@@ -79,7 +79,7 @@ async function restoreScenario(t: TestContext, program: string): Promise<void> {
   const { clientUrl } = await Member.startIn(t, { program, proxy: "grpc-proxy", flags });
   const etcd = await clientOf(t, clientUrl);
   await etcd.put("k", "rolled back");
-  using mirror = await etcd.mirror({ prefix: "k" });
+  using cache = await etcd.cache({ prefix: "k" });
   const watch = etcd.watch({ key: "k" });
   await watch.ready;
   await Promise.all([watch.next(), etcd.put("k", "delivered")]);
@@ -87,7 +87,7 @@ async function restoreScenario(t: TestContext, program: string): Promise<void> {
   await member.end();
   rmSync(member.dataDir, { recursive: true });
   await member.start();
-  await Promise.all([reported, until(() => mirror.size === 0 && !mirror.isStale)]);
+  await Promise.all([reported, until(() => cache.size === 0 && !cache.isStale)]);
 }
 
 describe("watches through the gRPC proxy", { concurrency: true }, () => {

@@ -52,7 +52,7 @@ async function soak(t: TestContext, program: string): Promise<void> {
   const notApplied: string[] = [];
 
   const watchAll = async () => {
-    for await (const { revision, events } of etcd.watch({ fromRevision: 2 })) {
+    for await (const { revision, events } of etcd.watch({ all: true, fromRevision: 2 })) {
       assert.equal(revision, 2 + counts.revisions++, "no revision is missed or repeated");
       const event = events[0]!;
       if (event.type === "put" && event.key.startsWith("once/")) assert.equal(event.version, 1);
@@ -73,7 +73,7 @@ async function soak(t: TestContext, program: string): Promise<void> {
   const holdLease = async () => {
     const session = await etcd.session({ ttlSeconds: 3 }).catch(() => undefined);
     if (session === undefined) return;
-    while (isRunning() && (await direct.leases.get(session.id))) await sleep(50);
+    while (isRunning() && (await direct.leases.get(session))) await sleep(50);
     if (!isRunning()) return await session.close();
     assert.ok(session.signal.aborted, "a lost lease has been reported");
     counts.lostLeases++;

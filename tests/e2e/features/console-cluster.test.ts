@@ -30,7 +30,9 @@ for (const server of ["ours", "upstream"] as const) {
     await ui.link("Cluster").waitFor();
 
     await t.test("tables fit a phone", async () => {
-      await etcd.put(`/${"long".repeat(20)}/7`, "", { lease: await etcd.leases.grant(3000, { id: 7n }) });
+      await etcd.put(`/${"long".repeat(20)}/7`, "", {
+        lease: await etcd.leases.grant(3000, { leaseId: "7" }),
+      });
       for (const [view, text] of [
         ["space", "Largest prefixes"],
         ["leases", "Locks and elections"],

@@ -9,7 +9,7 @@ const skip = withoutChromium;
 
 test("every view passes axe: wide and light, and narrow and dark", { skip }, async (t) => {
   const { etcd, member } = await startCluster(t, { server: "ours", size: 1, hasAuth: true });
-  const lease = await etcd.leases.grant(3000, { id: 7n });
+  const lease = await etcd.leases.grant(3000, { leaseId: "7" });
   for (const replicas of [1, 2]) await etcd.put("/app/a", JSON.stringify({ replicas, on: true }), { lease });
   await etcd.put("lock/7", "holder", { lease });
   await etcd.auth.addRole("app");

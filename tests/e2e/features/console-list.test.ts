@@ -136,7 +136,7 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
     await ui.confirm("Import");
     await ui.shows(/Imported 44 of 46 keys.*preview: 1 key \(\/i\/raced\).*server: 1 key \(\/i\/big1000\)/);
     const [leased, raced] = [await etcd.get("/i/leased"), await etcd.get("/i/raced")];
-    assert.deepEqual([leased?.value, leased?.lease, raced?.value], ["v", lease.id, "theirs"]);
+    assert.deepEqual([leased?.value, leased?.leaseId, raced?.value], ["v", lease.leaseId, "theirs"]);
     assert.deepEqual([...(await etcd.bytes().get(Buffer.from("/i/\xff", "latin1")))!.value], [0xff]);
     await ui.button("Undo").click();
     await ui.confirm("Undo");
@@ -158,7 +158,7 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
   },
 
   async "a key is copied and renamed with its lease, and overwrites only on request"({ ui, etcd }) {
-    const { lease } = (await etcd.get("/a/leased"))!;
+    const lease = (await etcd.get("/a/leased"))!.leaseId;
     await ui.go("keys", { key: "/a/leased" });
     await ui.button("Copy to…").click();
     await ui.confirm("Copy", { "New name": "/a/copy" });
@@ -171,7 +171,7 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
     await ui.confirm("Rename");
     const renamed = await etcd.get("/a/new");
     assert.deepEqual(
-      [renamed?.value, renamed?.lease, await etcd.get("/a/copy")],
+      [renamed?.value, renamed?.leaseId, await etcd.get("/a/copy")],
       ["thirty", lease, undefined],
     );
   },

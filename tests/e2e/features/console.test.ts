@@ -133,7 +133,7 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
     await ui.confirm("Delete");
     for (const name of ["again", "newer"]) await etcd.put(`/undo/${name}`, "new");
     await etcd.delete("/undo/again");
-    await etcd.leases.revoke(lost.id);
+    await etcd.leases.revoke(lost);
     await ui.button("Undo").click();
     await ui.lists(ui.dialog.locator(".preview"), [
       "Restore: 2 keys /undo/leased /undo/plain",
@@ -152,8 +152,8 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
     await ui.confirm("Delete");
     await ui.button("Undo").click();
     await ui.confirm("Undo");
-    assert.equal((await etcd.get("/undo/leased"))?.lease, lease.id);
-    await etcd.leases.revoke(lease.id);
+    assert.equal((await etcd.get("/undo/leased"))?.leaseId, lease.leaseId);
+    await etcd.leases.revoke(lease);
     for (const name of ["newer", "plain"]) await etcd.delete(`/undo/${name}`);
   },
 
@@ -201,7 +201,7 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
     await ui.confirm("Overwrite");
     await ui.lists(ui.pane("Value"), ["mine"]);
     const saved = await etcd.get("color");
-    assert.deepEqual([saved?.value, saved?.lease], ["mine", lease.id]);
+    assert.deepEqual([saved?.value, saved?.leaseId], ["mine", lease.leaseId]);
 
     await ui.link("History").click();
     await ui.page.getByRole("link", { name: `${green} ` }).click();
@@ -211,7 +211,7 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
     await ui.confirm("Restore");
     assert.equal((await etcd.get("color"))?.value, "green");
     await ui.lists(ui.pane("Value"), ["green"]);
-    await etcd.leases.revoke(lease.id);
+    await etcd.leases.revoke(lease);
     await ui.shows("This key was deleted");
   },
 
@@ -224,7 +224,9 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
   async "a lock has a holder and waiters, and passes on when its lease is revoked"({ ui, etcd }) {
     // The larger ID comes first, so that the order of the keys is the wrong one.
     for (const id of [0xbbn, 0xaan])
-      await etcd.put(`report/${id.toString(16)}`, "", { lease: await etcd.leases.grant(3000, { id }) });
+      await etcd.put(`report/${id.toString(16)}`, "", {
+        lease: await etcd.leases.grant(3000, { leaseId: id.toString(16) }),
+      });
     await ui.go("leases");
     const claims = ui.card("Locks and elections").getByRole("cell");
     await ui.lists(claims, ["bb", "aa"]);

@@ -46,8 +46,8 @@ async function start(t: TestContext, program: string, flags: string[] = []) {
 
 async function contents(etcd: Etcd): Promise<Record<string, string>> {
   const found: Record<string, string> = {};
-  for await (const { key, value, lease } of etcd.list(APP))
-    found[key.slice(5)] = lease ? `${value}@${lease}` : value;
+  for await (const { key, value, leaseId } of etcd.list(APP))
+    found[key.slice(5)] = leaseId ? `${value}@${BigInt(`0x${leaseId}`)}` : value;
   return found;
 }
 
@@ -75,8 +75,8 @@ for (const [server, program] of Object.entries(SERVERS))
     test("a revision is undone, and later changes only with --overwrite", async (t) => {
       const { etcd, undo } = await start(t, program);
       const [lease, lost] = [
-        await etcd.leases.grant(600, { id: 1n }),
-        await etcd.leases.grant(600, { id: 2n }),
+        await etcd.leases.grant(600, { leaseId: "1" }),
+        await etcd.leases.grant(600, { leaseId: "2" }),
       ];
       await putAll(etcd, "again newer plain put untouched");
       await etcd.put("/app/leased", "old", { lease });
@@ -86,7 +86,7 @@ for (const [server, program] of Object.entries(SERVERS))
       const flag = `--revision=${(await txn.commit()).revision}`;
       await putAll(etcd, "again newer untouched", "new");
       await etcd.delete("/app/again");
-      await etcd.leases.revoke(lost.id);
+      await etcd.leases.revoke(lost);
 
       const before = await contents(etcd);
       assert.deepEqual(
@@ -209,7 +209,7 @@ for (const [server, program] of Object.entries(SERVERS))
       const txn: typeof etcd.raw.kv.txn = async (...call) => {
         race ??= putAll(etcd, "late newer", "new")
           .then(() => etcd.delete("/app/late"))
-          .then(() => etcd.leases.revoke(lease.id));
+          .then(() => etcd.leases.revoke(lease));
         await race;
         return await etcd.raw.kv.txn(...call);
       };

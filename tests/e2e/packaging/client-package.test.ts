@@ -24,7 +24,7 @@ const smokeTest = (endpoint: string) => `
   connect({ endpoints: "${endpoint}", timeoutMs: 60000 }).then(async (etcd) => {
     const watch = etcd.watch({ prefix: "clé" });
     await watch.ready;
-    await etcd.withLock("lock", (lock) => etcd.txn().check(lock).put("clé", "✓").commit());
+    await etcd.withLock("lock", (lock) => etcd.put("clé", "✓", { guard: lock }));
     const { value } = await watch.next();
     await etcd.close();
     console.log(value.events[0].value);
@@ -110,7 +110,10 @@ test("the client's tarball", async (t) => {
   await t.test("the README compiles as strict TypeScript without @types/node, and runs", async () => {
     const readme = readFileSync(join(ROOT, "packages/client/README.md"), "utf8");
     const code = [...readme.matchAll(/^```ts\n(.*?)^```/gms)].map(([, block]) => block).join("");
-    write("readme.mts", code.replace("127.0.0.1:2379", clientUrl));
+    write(
+      "readme.mts",
+      code.replace("127.0.0.1:2379", clientUrl).replaceAll('from "etcd-ts', 'from "@etcd-ts/client'),
+    );
     write(
       "wrong.cts",
       `import { createClient } from "@etcd-ts/client/browser";\n// @ts-expect-error\ncreateClient().put("a", 1);`,

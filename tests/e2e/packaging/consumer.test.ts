@@ -3,15 +3,17 @@
  * The tools are installed into the temporary project, so that a checkout does not need them.
  */
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { ROOT, runCommand } from "@etcd-ts/harness";
+import { Member, ours, ROOT, runCommand } from "@etcd-ts/harness";
 import { parse } from "acorn";
 
 const TOOLS = [
   "@arethetypeswrong/cli@0.18.5",
+  "@opentelemetry/api@1",
+  "@opentelemetry/sdk-trace-node@2",
   "@types/node@20.19.43",
   "jest@30.5.2",
   "publint@0.3.25",
@@ -94,6 +96,25 @@ test("the README's example runs without a compiler, and exits", async () => {
   parse(code!, { ecmaVersion: 2022, sourceType: "module" });
   write("example.mjs", code!);
   assert.match(await run(process.execPath, "example.mjs"), /key: 'visits',\s+value: '1'/);
+});
+
+test("every installed example prints what its closing comment says", async (t) => {
+  const { clientUrl } = await Member.startIn(t, { program: ours("etcd") });
+  const directory = join(project, "node_modules/etcd-ts/examples");
+  for (const name of readdirSync(directory).filter((name) => name.endsWith(".js")))
+    await t.test(name, async () => {
+      const path = join(directory, name);
+      const output = await run("env", `ETCD_ENDPOINTS=${clientUrl}`, process.execPath, path);
+      const expected = readFileSync(path, "utf8").split("// Output:\n")[1];
+      if (name.endsWith(".test.js")) assert.match(output, /pass 1/);
+      else assert.equal(output, expected?.replace(/^\/\/ /gm, ""));
+    });
+});
+
+test("the entry point etcd-ts/raw has the protocol's enums and decoders", async () => {
+  const code =
+    'import { Code, decodeEvent } from "etcd-ts/raw"; console.log(Code.NotFound, typeof decodeEvent);';
+  assert.equal(await run(process.execPath, "--input-type=module", "-e", code), "5 function\n");
 });
 
 test("publint and attw find no problem", async () => {

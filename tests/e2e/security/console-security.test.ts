@@ -65,7 +65,7 @@ test("hostile keys and values are shown, never run, and saved byte for byte", { 
 
   await etcd.auth.addUser(MARKUP, "p");
   await etcd.auth.addRole(MARKUP);
-  await etcd.put(`${MARKUP}/7`, MARKUP, { lease: await etcd.leases.grant(3000, { id: 7n }) });
+  await etcd.put(`${MARKUP}/7`, MARKUP, { lease: await etcd.leases.grant(3000, { leaseId: "7" }) });
   for (const view of ["keys", "space", "leases", "access"]) {
     await ui.go(view, { search: "<script>", user: MARKUP, key: view === "access" ? MARKUP : "" });
     await ui.shows("<script>alert(2)", ui.page.getByRole("region"));

@@ -5,7 +5,15 @@
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { inspect } from "node:util";
-import { connect, type Etcd, LeaseLostError, type Lock, RequestError, WatchGapError } from "@etcd-ts/client";
+import {
+  connect,
+  type Etcd,
+  type Leadership,
+  LeaseLostError,
+  type Lock,
+  RequestError,
+  WatchGapError,
+} from "@etcd-ts/client";
 import {
   type ApplicationHistory,
   type CriticalSection,
@@ -30,11 +38,13 @@ interface Client {
   readonly name: string;
 }
 
+type Held = Lock | Leadership<string>;
+
 export class Applications {
   private readonly history: ApplicationHistory;
   private readonly observer: Observer;
   private readonly onViolation: (description: string) => void;
-  private readonly heldLocks = new Set<Lock>();
+  private readonly heldLocks = new Set<Held>();
 
   constructor(history: ApplicationHistory, observer: Observer, onViolation: (description: string) => void) {
     this.history = history;
@@ -104,7 +114,7 @@ export class Applications {
   }
 
   private lead(client: Client, name: string, onWork: () => void): Promise<unknown> {
-    const body = async (leadership: Lock) => {
+    const body = async (leadership: Held) => {
       this.recordCriticalSection(client, name, leadership);
       for (
         const endMs = performance.now() + TERM_MS;
@@ -120,7 +130,7 @@ export class Applications {
     return client.etcd.election(`elections/${name}`).run(client.name, body, TTL);
   }
 
-  private recordCriticalSection({ name: holder }: Client, name: string, lock: Lock): void {
+  private recordCriticalSection({ name: holder }: Client, name: string, lock: Held): void {
     // Reading a signal aborts it if its timer is overdue, as its holder would find.
     for (const other of this.heldLocks) if (other.signal.aborted) this.heldLocks.delete(other);
     const { signal, fencingToken } = lock;
@@ -169,7 +179,7 @@ export class Applications {
 
   private async mirror({ etcd, path, name }: Client): Promise<never> {
     const onFresh = this.history.track(path, "mirror", name);
-    const mirror = await etcd.mirror({ prefix: FEED_PREFIX });
+    const mirror = await etcd.cache({ prefix: FEED_PREFIX });
     for (;;) {
       mirror.signal.throwIfAborted();
       const { revision, isStale } = mirror;
@@ -182,12 +192,9 @@ export class Applications {
 }
 
 /** Returns true if the write is known to have been applied. */
-function writeFenced({ etcd }: Client, name: string, lock: Lock): Promise<boolean> {
-  const txn = etcd
-    .txn()
-    .check(lock)
-    .put(FENCED_PREFIX + name, String(lock.fencingToken));
-  return txn.commit(WRITE).then(({ succeeded }) => succeeded, tolerate);
+function writeFenced({ etcd }: Client, name: string, guard: Held): Promise<boolean> {
+  const write = etcd.put(FENCED_PREFIX + name, String(guard.fencingToken), { ...WRITE, guard });
+  return write.then(() => true, tolerate);
 }
 
 function tolerate(error: unknown): false {

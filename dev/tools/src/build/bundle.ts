@@ -26,6 +26,8 @@ const EXECUTABLES = ["etcd", "etcdctl", "etcdutl", "proxy", "benchmark"];
 export const OUT_DIR = join(ROOT, "dist", "bin");
 /** What `import "etcd-ts"` loads. One CommonJS bundle serves both `import` and `require`. */
 export const LIBRARY = join(ROOT, "packages", "embed", "src", "library", "index.ts");
+/** What `import "etcd-ts/raw"` loads. */
+export const LIBRARY_RAW = join(ROOT, "packages", "client", "src", "raw.ts");
 const LICENSES = join(ROOT, "dist", "LICENSES.txt");
 
 /** The package has ES modules, but its bundles are CommonJS. */
@@ -78,6 +80,7 @@ export function entryPoints() {
   const entries = [
     ...EXECUTABLES.map((name) => entry(join(ROOT, "packages", name, "src", "main.ts"), name)),
     entry(LIBRARY, "library"),
+    entry(LIBRARY_RAW, "library-raw"),
     ...productFiles(/-(worker|on-demand)\.ts$/).map((path) => entry(path)),
   ];
   for (const [i, { out }] of entries.entries()) {

@@ -47,11 +47,11 @@ export function resolveSource(specifier: string, declarations: string): string {
 }
 
 /** `packages/NAME/src/FILE.ts` becomes `outDir/NAME/FILE.d.ts`. */
-export function copyDeclarations(entry: string, outDir: string): void {
+export function copyDeclarations(entries: readonly string[], outDir: string): void {
   const targetOf = (path: string) =>
     join(outDir, relative(join(ROOT, "packages"), path).replace("/src/", "/"));
   rmSync(outDir, { recursive: true, force: true });
-  const modules = new Set([entry]);
+  const modules = new Set(entries);
   for (const path of modules) {
     const directory = dirname(targetOf(path));
     const text = publicDeclarations(declarationsOf(path)).replace(OWN_IMPORT, (specifier) => {

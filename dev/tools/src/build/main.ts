@@ -5,12 +5,12 @@
  */
 import { join } from "node:path";
 import { log, readFlags } from "../command.ts";
-import { build, LIBRARY, OUT_DIR } from "./bundle.ts";
+import { build, LIBRARY, LIBRARY_RAW, OUT_DIR } from "./bundle.ts";
 import { copyDeclarations, emitDeclarations } from "./declarations.ts";
 
 const { values } = readFlags({ options: { types: { type: "boolean" } } });
 await build(log);
 if (values.types) {
   emitDeclarations();
-  copyDeclarations(LIBRARY, join(OUT_DIR, "types"));
+  copyDeclarations([LIBRARY, LIBRARY_RAW], join(OUT_DIR, "types"));
 }

@@ -34,25 +34,25 @@ export async function buildPackage(): Promise<void> {
   installTools();
   emitDeclarations();
   rmSync(PACKAGE_DIR, { recursive: true, force: true });
-  for (const platform of ["node", "browser"] as const) {
-    const types = await bundleDeclarations(declarationsOf(join(SOURCE_DIR, `src/${platform}.ts`)));
+  for (const name of ["node", "browser", "raw"]) {
+    const types = await bundleDeclarations(declarationsOf(join(SOURCE_DIR, `src/${name}.ts`)));
     for (const [format, prefix] of [
       ["esm", ""],
       ["cjs", "c"],
     ] as const) {
-      const entryPoints = [join(SOURCE_DIR, `src/${platform}.ts`)];
-      const outfile = join(PACKAGE_DIR, `${platform}.${prefix}js`);
+      const entryPoints = [join(SOURCE_DIR, `src/${name}.ts`)];
+      const outfile = join(PACKAGE_DIR, `${name}.${prefix}js`);
       await build({
         absWorkingDir: ROOT,
         entryPoints,
         outfile,
-        platform,
+        platform: name === "node" ? "node" : "browser",
         format,
         bundle: true,
         target: "es2023",
         logLevel: "error",
       });
-      writeFileSync(join(PACKAGE_DIR, `${platform}.d.${prefix}ts`), types);
+      writeFileSync(join(PACKAGE_DIR, `${name}.d.${prefix}ts`), types);
     }
   }
   for (const name of ["LICENSE", "NOTICE"]) copyFileSync(join(ROOT, name), join(PACKAGE_DIR, name));
@@ -82,6 +82,7 @@ function manifest(): object {
     exports: {
       ".": { browser: { import: esm("browser") }, ...dual("node") },
       "./browser": dual("browser"),
+      "./raw": dual("raw"),
       "./package.json": "./package.json",
     },
   };

@@ -8,7 +8,7 @@ import {
   type StatusResponse,
 } from "@etcd-ts/proto";
 import type { RawApi } from "../rpc/raw-api.ts";
-import { hasReason, isUnsent } from "../rpc/request-error.ts";
+import { isError, isUnsent } from "../rpc/request-error.ts";
 import type { RequestOptions } from "../rpc/rpc-client.ts";
 import { check, ID, OBJECT, oneOf, POSITIVE, STRING } from "../runtime/arguments.ts";
 
@@ -103,7 +103,7 @@ export class Maintenance {
         await this.raw.maintenance.moveLeader({ targetId }, { ...options, endpoint });
         return;
       } catch (error) {
-        if (!hasReason(error, "notLeader") && !isUnsent(error)) throw error;
+        if (!isError(error, "notLeader") && !isUnsent(error)) throw error;
         failure = error;
       }
     }

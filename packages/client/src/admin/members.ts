@@ -24,9 +24,9 @@ export class Members {
   /** Adds a member. A voter counts toward the quorum at once; a learner does after `promote`. */
   async add(
     peerUrls: readonly string[],
-    options: RequestOptions & { readonly learner?: boolean } = {},
+    options: RequestOptions & { readonly isLearner?: boolean } = {},
   ): Promise<Member> {
-    const { learner: isLearner, ...call } = check("options", options, OBJECT);
+    const { isLearner, ...call } = check("options", options, OBJECT);
     return (await this.rpc.memberAdd({ peerUrls: check("peerUrls", peerUrls, ARRAY), isLearner }, call))
       .member!;
   }

@@ -1,33 +1,53 @@
 /** Leader election: a lock whose key has a value that others can observe. */
 
-import { KVService } from "@etcd-ts/proto";
+import { decodeKeyValue, KVService, type RangeResponse } from "@etcd-ts/proto";
 import { type Entry, type Key, Keyspace } from "../kv/keyspace.ts";
 import { Transaction } from "../kv/transaction.ts";
 import { LeaseLostError } from "../lease/keep-alive.ts";
-import type { RunOptions } from "../lease/registration.ts";
 import type { SessionRegistry } from "../lease/session.ts";
-import { repeatUntilAborted } from "../rpc/recovery.ts";
+import { isRecoverable, repeatUntilAborted } from "../rpc/recovery.ts";
 import type { RequestOptions } from "../rpc/rpc-client.ts";
-import { check, checkOptions, FUNCTION, REQUEST_RULES, RUN_RULES, SIGNAL } from "../runtime/arguments.ts";
+import { check, checkOptions, FUNCTION, POSITIVE, REQUEST_RULES, SIGNAL } from "../runtime/arguments.ts";
 import { childController, onAbort } from "../runtime/timers.ts";
 import { type Subscription, subscribe } from "../watch/subscription.ts";
-import { acquire, type Claim, Lock, type LockOptions, type Ownership, whileHolding } from "./lock.ts";
+import {
+  type Acquisition,
+  acquire,
+  type Claim,
+  type LockOptions,
+  mustBeContender,
+  Ownership,
+  whileHolding,
+} from "./lock.ts";
 import { WaitQueue } from "./wait-queue.ts";
 
-/** A won election. `release` resigns. */
-export class Leadership<V> extends Lock {
+/** The options of an election's `run`. */
+export interface RunOptions {
+  /** How long others wait if this process dies. Default: 30. */
+  readonly ttlSeconds?: number | undefined;
+  /** Stops campaigning, and asks a running callback to end. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** A won election. */
+export class Leadership<V> extends Ownership {
   private readonly root: Keyspace<V>;
 
   /** @internal */
-  constructor(ownership: Ownership, { client, codec }: Keyspace<V>) {
-    super(ownership);
+  constructor(acquisition: Acquisition, { client, codec }: Keyspace<V>) {
+    super(acquisition);
     this.root = new Keyspace(client, "", codec);
   }
 
   /** Publishes a new value. Rejects with a `LeaseLostError` if the leadership has ended. */
-  async proclaim(value: V, options: RequestOptions = {}): Promise<void> {
-    const txn = new Transaction(this.root).check(this).put(this.fullKey, value, { lease: this.lease });
-    if (!(await txn.commit(options)).succeeded) throw new LeaseLostError(this.lease, "no longer leads");
+  async setValue(value: V, options: RequestOptions = {}): Promise<void> {
+    const txn = new Transaction(this.root).put(this.fullKey, value, { lease: this.leaseId });
+    await txn.commit({ ...checkOptions(options, REQUEST_RULES), guard: this });
+  }
+
+  /** Lets the next candidate lead. Never rejects: after 5 seconds, it continues in the background. */
+  resign(): Promise<void> {
+    return this[Symbol.asyncDispose]();
   }
 }
 
@@ -54,51 +74,47 @@ export class Election<V> {
     return await this.win(value, "handle", options);
   }
 
-  private async win(value: V, holder: Claim["holder"], options: LockOptions): Promise<Leadership<V>> {
-    const claim = { name: this.name, value: this.keyspace.value(value), waits: true, holder };
-    return new Leadership((await acquire(this.keyspace, this.sessions, claim, options))!, this.keyspace);
-  }
-
-  /** Campaigns, runs `body`, and resigns. Rejects if the leadership was lost meanwhile. */
-  async withLeadership<Result>(
-    value: V,
-    body: (leadership: Leadership<V>) => Result | Promise<Result>,
-    options: LockOptions = {},
-  ): Promise<Result> {
-    check("the callback", body, FUNCTION);
-    return await whileHolding(await this.win(value, "callback", options), body);
-  }
-
   /**
    * Leads whenever possible, through any outage. Runs `body` for each leadership, and campaigns
    * again once it has ended, so `body` should work until `leadership.signal` aborts.
    *
-   * `options.signal` and closing the client abort that signal too, and this resolves when `body`
-   * has ended. Rejects after a permanent error, such as a missing permission, or if `body` throws
-   * anything but a temporary `RequestError` or a `LeaseLostError` while its signal is live.
+   * `options.signal` and closing the client abort that signal too. This then resolves when `body`
+   * has ended, or rejects if `body` throws anything but the abort.
+   *
+   * A lost leadership, and a temporary `RequestError` from `body`, go to the client's `onError`.
+   * Any other error, such as a missing permission, ends the campaign, and this rejects with it.
    */
   async run(value: V, body: (leadership: Leadership<V>) => unknown, options: RunOptions = {}): Promise<void> {
     check("the callback", body, FUNCTION);
-    const { ttlSeconds } = checkOptions(options, RUN_RULES);
-    const running = childController(this.keyspace.client.draining, options.signal);
+    const { ttlSeconds } = checkOptions(options, { ttlSeconds: POSITIVE, signal: SIGNAL });
+    const { client } = this.keyspace;
+    const running = childController(client.draining, options.signal);
     const { signal } = running;
-    const lead = (leadership: Leadership<V>) => {
+    const isLoss = (error: unknown) => error instanceof LeaseLostError;
+    let failure: { readonly error: unknown } | undefined;
+
+    const lead = async (leadership: Leadership<V>) => {
       // The lease is renewed until `body` has ended, so that no successor overlaps with it.
       const detach = onAbort(signal, () => leadership.askToStop(signal.reason));
       onAbort(leadership.signal, detach);
-      return leadership.signal.aborted ? undefined : body(leadership);
+      try {
+        if (!leadership.signal.aborted) await body(leadership);
+      } catch (error) {
+        if (isAbortOf(leadership.signal, error)) return;
+        if (!signal.aborted) throw error;
+        failure = { error };
+      }
     };
-    const attempt = async () => void (await this.withLeadership(value, lead, { ttlSeconds, signal }));
-    try {
-      await repeatUntilAborted(
-        this.keyspace.client,
-        signal,
-        attempt,
-        (error) => error instanceof LeaseLostError,
-      );
-    } finally {
-      running.abort();
-    }
+    const attempt = async () => {
+      const leadership = await this.win(value, "callback", { ttlSeconds, signal });
+      await whileHolding(leadership, lead).catch((error: unknown) => {
+        if (isLoss(error) || isRecoverable(client, error)) client.report(error);
+        else if (!isAbortOf(signal, error)) failure ??= { error };
+      });
+      if (failure !== undefined) running.abort();
+    };
+    await repeatUntilAborted(client, signal, attempt, isLoss).finally(() => running.abort());
+    if (failure !== undefined) throw failure.error;
   }
 
   /** The entry of the current leader, or undefined if there is none. */
@@ -109,7 +125,7 @@ export class Election<V> {
       this.queue.ownerRequest,
       options,
     );
-    return this.keyspace.maybeEntry(kvs[0]);
+    return leaderOf(this.keyspace, kvs);
   }
 
   /**
@@ -120,7 +136,24 @@ export class Election<V> {
     const { keyspace, queue } = this;
     checkOptions(options, { signal: SIGNAL });
     return subscribe(keyspace.client.draining, options.signal, async function* (signal) {
-      for await (const { kvs } of queue.owners(signal)) yield [keyspace.maybeEntry(kvs[0])];
+      for await (const { kvs } of queue.owners(signal)) yield [leaderOf(keyspace, kvs)];
     });
   }
+
+  private async win(value: V, holder: Claim["holder"], options: LockOptions): Promise<Leadership<V>> {
+    const claim = { name: this.name, value: this.keyspace.value(value), holder };
+    return new Leadership(await acquire(this.keyspace, this.sessions, claim, options), this.keyspace);
+  }
+}
+
+function leaderOf<V>(keyspace: Keyspace<V>, [encoded]: RangeResponse["kvs"]): Entry<V> | undefined {
+  if (encoded === undefined) return undefined;
+  const pair = decodeKeyValue(encoded);
+  mustBeContender(pair);
+  return keyspace.entry(pair);
+}
+
+/** `fetch` rejects with the reason of a signal, and Node's functions with an `AbortError`. */
+function isAbortOf(signal: AbortSignal, error: unknown): boolean {
+  return signal.aborted && (error === signal.reason || (error as Error | undefined)?.name === "AbortError");
 }

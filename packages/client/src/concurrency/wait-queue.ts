@@ -14,6 +14,7 @@ import {
   decodeKeyValue,
   type Event,
   EventType,
+  type KeyValue,
   KVService,
   type RangeRequest,
   type RangeResponse,
@@ -22,8 +23,8 @@ import {
   SortTarget,
   type WatchCreateRequest,
 } from "@etcd-ts/proto";
+import { comparison } from "../kv/comparison.ts";
 import { type ByteRange, prefixEnd } from "../kv/keyspace.ts";
-import { comparison } from "../kv/transaction.ts";
 import type { RpcClient } from "../rpc/rpc-client.ts";
 import { backoffMs, childController, nowMs, sleep } from "../runtime/timers.ts";
 import {
@@ -81,13 +82,19 @@ export class WaitQueue {
 
   /**
    * Waits until no older key exists, then reads the ticket's own key. Returns undefined if that is
-   * gone: an empty queue ahead does not make an expired contender the owner.
+   * gone: an empty queue ahead does not make an expired contender the owner. `onPredecessor` can
+   * throw to end the wait.
    */
-  async waitForTurn(ticket: Ticket, signal: AbortSignal): Promise<RangeResponse | undefined> {
+  async waitForTurn(
+    ticket: Ticket,
+    signal: AbortSignal,
+    onPredecessor?: (ahead: KeyValue) => void,
+  ): Promise<RangeResponse | undefined> {
     for (;;) {
       const { header, kvs } = await this.predecessor(ticket, signal);
       if (kvs[0] === undefined) return await this.confirm(ticket, signal);
       const ahead = decodeKeyValue(kvs[0]);
+      onPredecessor?.(ahead);
       const wait = childController(signal);
       // A watch can stall behind a proxy. A waiter that missed its turn would block all later ones.
       await Promise.race([
@@ -97,7 +104,7 @@ export class WaitQueue {
     }
   }
 
-  predecessor({ createRevision }: Ticket, signal: AbortSignal): Promise<RangeResponse> {
+  private predecessor({ createRevision }: Ticket, signal: AbortSignal): Promise<RangeResponse> {
     const newestBefore = { sortOrder: SortOrder.DESCEND, maxCreateRevision: createRevision - 1 };
     return this.read({ ...this.ownerRequest, ...newestBefore }, signal);
   }

@@ -23,12 +23,14 @@ import type { Entry, Key, KeyRange, Keyspace } from "./keyspace.ts";
 import { readPages } from "./listing.ts";
 import type { InvalidValueError } from "./value-codec.ts";
 
-/** The options of `follow`. Without a key or a range, it covers the whole namespace. */
+/** The options of `follow`. It needs a key, a range, or `all`. */
 export interface FollowOptions extends KeyRange {
   /** A single key, instead of a range. */
   readonly key?: Key | undefined;
+  /** The whole namespace. */
+  readonly all?: boolean | undefined;
   /** Includes the previous entry in events, unless it has been compacted. */
-  readonly previous?: boolean | undefined;
+  readonly includePrevious?: boolean | undefined;
   /** Stops the watch. The loop throws the signal's reason. */
   readonly signal?: AbortSignal | undefined;
   /** Receives invalid values, which are then skipped. By default they throw. */
@@ -45,15 +47,15 @@ export interface WatchOptions extends FollowOptions {
    */
   readonly fromRevision?: number | undefined;
   /** Waits for a `fromRevision` in the future, instead of reporting a gap. */
-  readonly allowFuture?: boolean | undefined;
+  readonly allowFutureRevision?: boolean | undefined;
   /** Delivers only events of this type. */
-  readonly only?: "put" | "delete" | undefined;
+  readonly eventType?: "put" | "delete" | undefined;
 }
 
 /** A key was written. */
 export interface PutEvent<V> extends Entry<V> {
   readonly type: "put";
-  /** Set with the option `previous`, if the key existed. */
+  /** Set with the option `includePrevious`, if the key existed. */
   readonly previous: Entry<V> | undefined;
 }
 
@@ -63,7 +65,7 @@ export interface DeleteEvent<V> {
   readonly key: string;
   readonly fullKey: Key;
   readonly value?: undefined;
-  /** Set with the option `previous`. */
+  /** Set with the option `includePrevious`. */
   readonly previous: Entry<V> | undefined;
 }
 
@@ -104,8 +106,8 @@ export function watch<V>(keyspace: Keyspace<V>, options: WatchOptions): Watcher<
   const subscription = subscribe(client.draining, options.signal, (signal) => {
     // The creation response cannot define "now": it may be lost, or come from a lagging member.
     const header = currentHeader(client, range.key, signal).then((current) => {
-      const { fromRevision = current.revision + 1, allowFuture } = options;
-      if (fromRevision > current.revision + 1 && !allowFuture)
+      const { fromRevision = current.revision + 1, allowFutureRevision } = options;
+      if (fromRevision > current.revision + 1 && !allowFutureRevision)
         throw new WatchGapError("restored", current.revision);
       position.revision = fromRevision - 1;
       return current;
@@ -147,9 +149,13 @@ export function follow<V>(keyspace: Keyspace<V>, options: FollowOptions): Subscr
 }
 
 function rangeOf<V>(keyspace: Keyspace<V>, options: FollowOptions): { readonly key: Uint8Array } {
-  if (options.key === undefined) return keyspace.range(options);
-  if ((options.prefix ?? options.from ?? options.to) === undefined) return { key: keyspace.key(options.key) };
-  throw new TypeError("key cannot be combined with prefix, from or to");
+  const { key, prefix, from, to, all } = options;
+  if (key === undefined) {
+    if (all || prefix?.length || from?.length || to?.length) return keyspace.range(options);
+    throw new TypeError("a watch needs a key, a non-empty prefix, from or to, or { all: true }");
+  }
+  if ((prefix ?? from ?? to) === undefined && !all) return { key: keyspace.key(key) };
+  throw new TypeError("key cannot be combined with prefix, from, to or all");
 }
 
 async function* changesAfter<V>(
@@ -159,15 +165,15 @@ async function* changesAfter<V>(
   options: WatchOptions,
   position: Position = { revision: undefined },
 ): AsyncGenerator<Iterable<Change<V>>> {
-  const { signal, only, previous = false, progressIntervalMs = PROGRESS_INTERVAL_MS } = options;
+  const { signal, eventType, includePrevious = false, progressIntervalMs = PROGRESS_INTERVAL_MS } = options;
   const observed = await header;
   const request = {
     ...range,
     startRevision: options.fromRevision ?? observed.revision + 1,
-    prevKv: previous,
+    prevKv: includePrevious,
     progressNotify: true,
     fragment: true, // otherwise upstream sends up to 1,000 revisions in one message
-    filters: only === undefined ? [] : [only === "put" ? FilterType.NODELETE : FilterType.NOPUT],
+    filters: eventType === undefined ? [] : [eventType === "put" ? FilterType.NODELETE : FilterType.NOPUT],
   };
   const source = new ResumableWatch(keyspace.client, request, { signal, observed, progressIntervalMs });
   for await (const response of source.responses()) {
@@ -207,8 +213,18 @@ function* groupByRevision<V>(
     const entry = keyspace.validEntry(pair, onInvalid);
     if (entry === undefined) continue;
     // Spreading the entry takes several times as long.
-    const { key, value, fullKey, createRevision, modRevision, version, lease } = entry;
-    events.push({ type: "put", key, value, fullKey, createRevision, modRevision, version, lease, previous });
+    const { key, value, fullKey, createRevision, modRevision, version, leaseId } = entry;
+    events.push({
+      type: "put",
+      key,
+      value,
+      fullKey,
+      createRevision,
+      modRevision,
+      version,
+      leaseId,
+      previous,
+    });
   }
   advance(revision);
   if (events.length > 0) yield { type: "change", revision, events };

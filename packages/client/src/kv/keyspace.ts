@@ -12,9 +12,9 @@ import {
   losslessString,
   type PutRequest,
 } from "@etcd-ts/proto";
-import { type LeaseReference, leaseId } from "../lease/leases.ts";
+import { formatLeaseId, LEASE, type Lease, parseLeaseId } from "../lease/lease-id.ts";
 import type { RpcClient } from "../rpc/rpc-client.ts";
-import { BOOLEAN, BYTES, check, checkOptions, KEY, LEASE, type Rules, STRING } from "../runtime/arguments.ts";
+import { BOOLEAN, BYTES, check, checkOptions, KEY, type Rules, STRING } from "../runtime/arguments.ts";
 import { InvalidValueError, type ValueCodec } from "./value-codec.ts";
 
 /** A key: text, which is stored as UTF-8, or bytes. */
@@ -56,14 +56,14 @@ export interface KeyInfo {
 /** A key with its value. */
 export interface Entry<V> extends KeyInfo {
   readonly value: V;
-  /** The ID of the attached lease, or `0n`. */
-  readonly lease: bigint;
+  /** The ID of the attached lease, if any. */
+  readonly leaseId: string | undefined;
 }
 
 /** The lease of a written key. By default, a put detaches the key from any lease. */
 export interface LeaseOption {
-  /** A lease, a session, a lock or a lease ID. The key is deleted when the lease ends. */
-  readonly lease?: LeaseReference | undefined;
+  /** A lease, a session or a lease ID. The key is deleted when the lease ends. */
+  readonly lease?: Lease | string | undefined;
   /** Keeps the key's current lease. The key must exist. */
   readonly keepLease?: boolean | undefined;
 }
@@ -129,11 +129,11 @@ export class Keyspace<V> {
     throw new TypeError("the range needs a non-empty prefix, non-empty from and to, or { all: true }");
   }
 
-  putRequest(key: Key, value: V, { lease = 0n, keepLease = false }: LeaseOption): PutRequest {
+  putRequest(key: Key, value: V, { lease, keepLease = false }: LeaseOption): PutRequest {
     const request = createPutRequest();
     request.key = this.key(key);
     request.value = this.value(value);
-    request.lease = lease === 0n ? lease : leaseId(lease);
+    request.lease = lease === undefined ? 0n : parseLeaseId(lease);
     request.ignoreLease = keepLease;
     return request;
   }
@@ -150,7 +150,8 @@ export class Keyspace<V> {
     const { key, fullKey, createRevision, modRevision, version } = this.info(pair);
     try {
       const value = this.codec.decode(pair.value);
-      return { key, value, fullKey, createRevision, modRevision, version, lease: pair.lease };
+      const leaseId = pair.lease === 0n ? undefined : formatLeaseId(pair.lease);
+      return { key, value, fullKey, createRevision, modRevision, version, leaseId };
     } catch (error) {
       throw new InvalidValueError(key, modRevision, error);
     }

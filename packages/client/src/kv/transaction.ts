@@ -3,36 +3,33 @@
 import { utf8Bytes } from "@etcd-ts/base";
 import {
   type Compare,
-  CompareResult,
-  CompareTarget,
-  createCompare,
   createDeleteRangeRequest,
   createRangeRequest,
   type DeleteRangeResponse,
   decodeKeyValue,
-  KVService,
   type RangeResponse,
   type RequestOp,
   type TxnRequest,
   type TxnResponse,
 } from "@etcd-ts/proto";
-import type { RequestOptions } from "../rpc/rpc-client.ts";
+import { parseLeaseId } from "../lease/lease-id.ts";
 import {
   check,
   checkOptions,
-  ID,
   INTEGER,
   isObject,
   oneOf,
   POSITIVE,
-  REQUEST_RULES,
   type Rule,
   TEXT_OR_BYTES,
 } from "../runtime/arguments.ts";
+import { comparison, OPERATORS, TARGETS } from "./comparison.ts";
+import { commitGuarded, WRITE_RULES, type WriteOptions } from "./guard.ts";
 import {
   type Entry,
   type ExplicitRange,
   type Key,
+  type KeyInfo,
   type KeyRange,
   type Keyspace,
   keyspaceOf,
@@ -42,19 +39,14 @@ import {
   type StoreReference,
 } from "./keyspace.ts";
 
-/** An entry that must be unchanged, or a lock or leadership that must still be held. */
-export type Guard =
-  | { readonly fullKey: Key; readonly modRevision: number }
-  | { readonly fullKey: Key; readonly createRevision: number; readonly fencingToken: number };
-
 /** What a transaction can compare. For an absent key, numbers are 0 and `value` never matches. */
-export interface Comparable<V> {
+interface Comparable<V> {
   /** Compared by its stored bytes. */
   readonly value: V;
   readonly version: number;
   readonly createRevision: number;
   readonly modRevision: number;
-  readonly lease: bigint;
+  readonly leaseId: string | undefined;
 }
 
 /**
@@ -72,37 +64,21 @@ interface Operation {
 }
 
 interface Plan {
-  readonly compare: Compare[];
-  readonly success: Operation[];
-  readonly failure: Operation[];
+  readonly compare: readonly Compare[];
+  readonly success: readonly Operation[];
+  readonly failure: readonly Operation[];
 }
 
-const TARGETS = {
-  value: CompareTarget.VALUE,
-  version: CompareTarget.VERSION,
-  createRevision: CompareTarget.CREATE,
-  modRevision: CompareTarget.MOD,
-  lease: CompareTarget.LEASE,
-} as const;
+const EMPTY_PLAN: Plan = { compare: [], success: [], failure: [] };
 
-const OPERATORS = {
-  "==": CompareResult.EQUAL,
-  "!=": CompareResult.NOT_EQUAL,
-  "<": CompareResult.LESS,
-  ">": CompareResult.GREATER,
-} as const;
-
-const GUARD: Rule = [
-  "an entry, a lock or a leadership (for a missing key, use ifAbsent)",
-  (v) =>
-    isObject(v) &&
-    TEXT_OR_BYTES[1](v.fullKey) &&
-    POSITIVE[1]("fencingToken" in v ? v.createRevision : v.modRevision),
+const ENTRY: Rule = [
+  "an entry (for a missing key, use ifAbsent; for a lock, the option guard of commit)",
+  (v) => isObject(v) && TEXT_OR_BYTES[1](v.fullKey) && POSITIVE[1](v.modRevision),
 ];
 
 /**
  * An atomic transaction. If all conditions hold, its operations run; otherwise those of `else` do.
- * Each method adds to the same transaction, and nothing is sent before `commit`.
+ * It is immutable: each method returns a new transaction. Nothing is sent before `commit`.
  *
  * ```ts
  * const result = await etcd.txn().ifAbsent("a").put("a", "1").else((t) => t.get("a")).commit();
@@ -112,25 +88,24 @@ const GUARD: Rule = [
 export class Transaction<V, Success extends unknown[] = [], Failure extends unknown[] = []> {
   private readonly keyspace: Keyspace<V>;
   private readonly plan: Plan;
+  private isExtended = false;
 
   /** @internal */
-  constructor(keyspace: Keyspace<V>, plan: Plan = { compare: [], success: [], failure: [] }) {
+  constructor(keyspace: Keyspace<V>, plan = EMPTY_PLAN) {
     this.keyspace = keyspace;
     this.plan = plan;
   }
 
-  /** Requires that entries are unchanged and locks are held. They can be from any namespace. */
-  check(...guards: readonly Guard[]): this {
-    for (const guard of guards) {
-      const { fullKey } = check("the guard", guard, GUARD);
+  /** Requires that entries have not been written since they were read, in any namespace. */
+  ifUnchanged(
+    ...entries: readonly Pick<KeyInfo, "fullKey" | "modRevision">[]
+  ): Transaction<V, Success, Failure> {
+    const compare = entries.map((entry) => {
+      const { fullKey, modRevision } = check("the argument", entry, ENTRY);
       const key = typeof fullKey === "string" ? utf8Bytes(fullKey) : fullKey;
-      this.plan.compare.push(
-        "fencingToken" in guard
-          ? comparison(key, "createRevision", "==", guard.createRevision)
-          : comparison(key, "modRevision", "==", guard.modRevision),
-      );
-    }
-    return this;
+      return comparison(key, "modRevision", "==", modRevision);
+    });
+    return this.extend({ compare });
   }
 
   /** Requires a comparison to hold, such as `if("a", "version", ">", 2)`. */
@@ -139,24 +114,23 @@ export class Transaction<V, Success extends unknown[] = [], Failure extends unkn
     field: Field,
     operator: "==" | "!=" | "<" | ">",
     operand: Comparable<V>[Field],
-  ): this {
+  ): Transaction<V, Success, Failure> {
     check("the field", field, oneOf(...Object.keys(TARGETS)));
     check("the operator", operator, oneOf(...Object.keys(OPERATORS)));
-    const encoded =
-      field === "value"
-        ? this.keyspace.value(operand as V)
-        : check(field, operand, field === "lease" ? ID : INTEGER);
-    this.plan.compare.push(comparison(this.keyspace.key(key), field, operator, encoded));
-    return this;
+    let encoded: unknown;
+    if (field === "value") encoded = this.keyspace.value(operand as V);
+    else if (field === "leaseId") encoded = parseLeaseId((operand ?? "0") as string);
+    else encoded = check(field, operand, INTEGER);
+    return this.extend({ compare: [comparison(this.keyspace.key(key), field, operator, encoded)] });
   }
 
   /** Requires that the key does not exist. */
-  ifAbsent(key: Key): this {
+  ifAbsent(key: Key): Transaction<V, Success, Failure> {
     return this.if(key, "createRevision", "==", 0);
   }
 
   /** Requires that the key exists. */
-  ifPresent(key: Key): this {
+  ifPresent(key: Key): Transaction<V, Success, Failure> {
     return this.if(key, "createRevision", ">", 0);
   }
 
@@ -209,19 +183,22 @@ export class Transaction<V, Success extends unknown[] = [], Failure extends unkn
   ): Transaction<V, Success, [...Failure, ...F]> {
     const { compare, success, failure } = this.subplan(build);
     if (compare.length + failure.length > 0) throw new TypeError("a condition inside else() needs txn()");
-    this.plan.failure.push(...success);
-    return new Transaction(this.keyspace, this.plan);
+    return this.extend({ failure: success });
   }
 
   /** Continues the transaction with the namespace and value type of another store. */
   in<W>(store: StoreReference<W>): Transaction<W, Success, Failure> {
+    this.isExtended = true;
     return new Transaction(keyspaceOf(store, this.keyspace.client), this.plan);
   }
 
-  /** Sends the transaction. A condition that does not hold is not an error: check `succeeded`. */
-  async commit(options: RequestOptions = {}): Promise<TransactionResult<Success, Failure>> {
-    checkOptions(options, REQUEST_RULES);
-    const response = await this.keyspace.client.invoke(KVService.methods.txn, requestOf(this.plan), options);
+  /**
+   * Sends the transaction. A condition that does not hold is not an error: check `succeeded`. If the
+   * guard is lost, neither branch runs.
+   */
+  async commit(options: WriteOptions = {}): Promise<TransactionResult<Success, Failure>> {
+    checkOptions(options, WRITE_RULES);
+    const response = await commitGuarded(this.keyspace.client, requestOf(this.mustBeComplete()), options);
     return resultOf(this.plan, response, response.header!.revision);
   }
 
@@ -229,30 +206,37 @@ export class Transaction<V, Success extends unknown[] = [], Failure extends unkn
     request: RequestOp,
     decode: (response: never, revision: number) => Result,
   ): Transaction<V, [...Success, Result], Failure> {
-    this.plan.success.push({ request, decode });
-    return new Transaction(this.keyspace, this.plan);
+    return this.extend({ success: [{ request, decode }] });
+  }
+
+  private extend<S extends unknown[], F extends unknown[]>(more: Partial<Plan>): Transaction<V, S, F> {
+    const { compare, success, failure } = this.plan;
+    this.isExtended = true;
+    return new Transaction(this.keyspace, {
+      compare: compare.concat(more.compare ?? []),
+      success: success.concat(more.success ?? []),
+      failure: failure.concat(more.failure ?? []),
+    });
   }
 
   private subplan(build: (branch: Transaction<V>) => { readonly commit: unknown }): Plan {
-    const branch = new Transaction(this.keyspace);
-    const built = build(branch);
-    if (built instanceof Transaction && built.plan === branch.plan) return branch.plan;
-    throw new TypeError("the callback must return the transaction that it was given");
+    const built = build(new Transaction(this.keyspace));
+    if (built instanceof Transaction && built.keyspace.client === this.keyspace.client)
+      return built.mustBeComplete();
+    throw new TypeError("the callback must return a transaction of the same client");
+  }
+
+  /** Code that was written for a mutable builder would commit nothing, and succeed. */
+  private mustBeComplete(): Plan {
+    if (this.plan === EMPTY_PLAN && this.isExtended)
+      throw new TypeError("the transaction is empty; its methods return a new one, as in txn = txn.put(...)");
+    return this.plan;
   }
 }
 
-export function comparison(
-  key: Uint8Array,
-  field: keyof typeof TARGETS,
-  operator: keyof typeof OPERATORS,
-  operand: unknown,
-): Compare {
-  const result = OPERATORS[operator];
-  return createCompare({ key, result, target: TARGETS[field], targetUnion: field, [field]: operand });
-}
-
 function requestOf({ compare, success, failure }: Plan): TxnRequest {
-  return { compare, success: success.map((op) => op.request), failure: failure.map((op) => op.request) };
+  const requests = (operations: readonly Operation[]) => operations.map(({ request }) => request);
+  return { compare: [...compare], success: requests(success), failure: requests(failure) };
 }
 
 function resultOf<S, F>(plan: Plan, response: TxnResponse, revision: number): TransactionResult<S, F> {

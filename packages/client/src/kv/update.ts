@@ -1,9 +1,10 @@
 /** Read, modify and write for one key. */
 
 import { createDeleteRangeRequest, createRangeRequest, KVService, type RequestOp } from "@etcd-ts/proto";
+import { comparison } from "./comparison.ts";
+import type { WriteOptions } from "./guard.ts";
 import type { Key, Keyspace } from "./keyspace.ts";
-import { OptimisticWrite, type UpdateOptions } from "./optimistic.ts";
-import { comparison } from "./transaction.ts";
+import { OptimisticWrite } from "./optimistic.ts";
 
 /** The type of `DELETE` and `KEEP`. An async callback would widen a `unique symbol`. */
 export type UpdateAction = symbol & { readonly updateAction: true };
@@ -27,7 +28,7 @@ export async function runUpdate<V>(
   keyspace: Keyspace<V>,
   name: Key,
   change: (current: V | undefined) => V | UpdateAction | Promise<V | UpdateAction>,
-  options: UpdateOptions,
+  options: WriteOptions,
 ): Promise<UpdateResult<V | undefined>> {
   const write = new OptimisticWrite(keyspace.client, options);
   const key = keyspace.key(name);
@@ -40,7 +41,7 @@ export async function runUpdate<V>(
     const current = keyspace.maybeEntry(read.kvs[0]);
     const next = await change(current?.value);
     if (next === KEEP || (next === DELETE && current === undefined)) {
-      await write.checkLock();
+      await write.checkGuard();
       // Decoded again, because the callback may have modified its argument.
       return {
         value: keyspace.maybeEntry(read.kvs[0])?.value,

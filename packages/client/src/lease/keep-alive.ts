@@ -26,6 +26,7 @@ import {
   startTimer,
   waitFor,
 } from "../runtime/timers.ts";
+import { formatLeaseId } from "./lease-id.ts";
 
 /** A session, lock or leadership was lost. This is the `reason` of its signal. */
 export class LeaseLostError extends Error {
@@ -35,11 +36,11 @@ export class LeaseLostError extends Error {
 
   override readonly name = "LeaseLostError";
   /** The ID of the lease. */
-  readonly lease: bigint;
+  readonly leaseId: string;
 
-  constructor(lease: bigint, detail: string, cause?: unknown) {
-    super(`lease ${lease.toString(16)} ${detail}`, cause === undefined ? undefined : { cause });
-    this.lease = lease;
+  constructor(leaseId: string, detail: string, cause?: unknown) {
+    super(`lease ${leaseId} ${detail}`, cause === undefined ? undefined : { cause });
+    this.leaseId = leaseId;
   }
 }
 
@@ -85,13 +86,19 @@ export class KeepAlive {
 
   /** Reading it checks the deadline, because no timer fires while the event loop is blocked. */
   get signal(): AbortSignal {
-    if (!this.controller.signal.aborted && nowMs() >= this.deadlineMs) this.expire();
+    if (!this.controller.signal.aborted && nowMs() >= this.deadlineMs)
+      this.lose("could not be renewed in time", this.lastError);
     return this.controller.signal;
   }
 
   /** Stops renewing and aborts the signal. */
   stop(reason?: unknown): void {
     this.controller.abort(reason);
+  }
+
+  /** Stops with a {@link LeaseLostError}. `detail` completes the sentence "lease ID ...". */
+  lose(detail: string, cause?: unknown): void {
+    this.stop(new LeaseLostError(formatLeaseId(this.id), detail, cause));
   }
 
   private async renewUntilStopped(client: RpcClient, options: KeepAliveOptions): Promise<void> {
@@ -110,7 +117,7 @@ export class KeepAlive {
           options.skipsProbes ? undefined : intervalMs * 3,
           call,
         );
-        if (response.ttl <= 0) this.stop(new LeaseLostError(id, "has expired or was revoked"));
+        if (response.ttl <= 0) this.lose("has expired or was revoked");
         if (signal.aborted) return;
         this.extend(Math.min(sentMs, fromMs), response.ttl * 1000);
         options.onRenewal?.(response);
@@ -136,10 +143,6 @@ export class KeepAlive {
       if (!this.signal.aborted) this.checkDeadlineLater();
     });
   }
-
-  private expire(): void {
-    this.stop(new LeaseLostError(this.id, "could not be renewed in time", this.lastError));
-  }
 }
 
 /** Starts renewing a lease whose grant was requested at `sentMs` of {@link nowMs}. */
@@ -153,7 +156,8 @@ export async function keepGranted(
   // A grant that had to wait for a connection or a leader proves too little remaining time.
   if (nowMs() - sentMs > (ttl * 1000) / 3) {
     const renewal = await renew(client, id, ttl * 1000, options);
-    if (renewal.response.ttl <= 0) throw new LeaseLostError(id, "expired before its first renewal");
+    if (renewal.response.ttl <= 0)
+      throw new LeaseLostError(formatLeaseId(id), "expired before its first renewal");
     fromMs = renewal.fromMs;
   }
   return new KeepAlive(client, id, { remainingMs: fromMs + ttl * 1000 - nowMs() });

@@ -3,12 +3,12 @@
  * desired one after every change. Its writes are conditional, so a delayed one cannot undo a later.
  */
 
-import { equalBytes } from "@etcd-ts/base";
+import { equalBytes, utf8String } from "@etcd-ts/base";
 import { decodeKeyValue, KVService, type ResponseHeader } from "@etcd-ts/proto";
+import { comparison } from "../kv/comparison.ts";
 import type { Key, Keyspace } from "../kv/keyspace.ts";
-import { comparison } from "../kv/transaction.ts";
-import { repeatUntilAborted } from "../rpc/recovery.ts";
-import { hasReason } from "../rpc/request-error.ts";
+import { startTask } from "../rpc/recovery.ts";
+import { isError } from "../rpc/request-error.ts";
 import { backoffMs, childController, noop, onAbort, sleep, waitFor } from "../runtime/timers.ts";
 import {
   PROGRESS_INTERVAL_MS,
@@ -17,15 +17,7 @@ import {
   WatchGapError,
 } from "../watch/resumable-watch.ts";
 import { LeaseLostError } from "./keep-alive.ts";
-import type { Session, SessionRegistry } from "./session.ts";
-
-/** The options of `register` and of an election's `run`. */
-export interface RunOptions {
-  /** How long the key outlives this process. Default: 30. */
-  readonly ttlSeconds?: number | undefined;
-  /** Ends it, at any time. */
-  readonly signal?: AbortSignal | undefined;
-}
+import type { Session, SessionOptions, SessionRegistry } from "./session.ts";
 
 /**
  * A key that is written again after its lease is lost, or someone deletes or changes it. If another
@@ -51,18 +43,26 @@ export class Registration<V> {
   private readonly waiters: (() => void)[] = [];
 
   /** @internal */
-  constructor(keyspace: Keyspace<V>, sessions: SessionRegistry, key: Key, value: V, options: RunOptions) {
+  constructor(keyspace: Keyspace<V>, key: Key, value: V) {
     this.keyspace = keyspace;
     this.key = keyspace.key(key);
     this.value = keyspace.value(value);
-    this.controller = childController(keyspace.client.draining, options.signal);
+    this.controller = childController(keyspace.client.draining);
     this.signal = this.controller.signal;
     onAbort(this.signal, () => void this.close());
-    const attempt = () => this.register(sessions, options.ttlSeconds);
-    const isExpected = (error: unknown) => error instanceof LeaseLostError;
-    repeatUntilAborted(keyspace.client, this.signal, attempt, isExpected).catch((error) =>
-      this.controller.abort(error),
-    );
+  }
+
+  /** @internal Resolves when the key is first stored. */
+  async start(sessions: SessionRegistry, options: SessionOptions): Promise<this> {
+    const task = {
+      description: `the registration of ${JSON.stringify(utf8String(this.key))}`,
+      controller: this.controller,
+      started: this.stored(),
+      attempt: () => this.register(sessions, options.ttlSeconds),
+      isExpected: (error: unknown) => error instanceof LeaseLostError,
+    };
+    await startTask(this.keyspace.client, task, options);
+    return this;
   }
 
   /** Whether the lease is certainly alive, and the key was attached to it when last seen. */
@@ -74,11 +74,11 @@ export class Registration<V> {
    * Replaces the value. Resolves when it or a later one is stored, however long that takes. Rejects
    * with the reason of `signal` if the registration ends first.
    */
-  async update(value: V): Promise<void> {
+  async setValue(value: V): Promise<void> {
     this.value = this.keyspace.value(value);
     this.mayTakeOver = true;
     this.wake();
-    await this.stored();
+    if (!(await waitFor(this.stored(), Number.POSITIVE_INFINITY, this.signal))) throw this.signal.reason;
   }
 
   /** Deletes the key by revoking its lease. Never rejects. */
@@ -91,10 +91,8 @@ export class Registration<V> {
     return this.close();
   }
 
-  /** @internal */
-  async stored(): Promise<void> {
-    const stored = new Promise<void>((resolve) => this.waiters.push(resolve));
-    if (!(await waitFor(stored, Number.POSITIVE_INFINITY, this.signal))) throw this.signal.reason;
+  private stored(): Promise<void> {
+    return new Promise((resolve) => this.waiters.push(resolve));
   }
 
   private async register(sessions: SessionRegistry, ttlSeconds: number | undefined): Promise<void> {
@@ -105,7 +103,7 @@ export class Registration<V> {
     try {
       while (!this.signal.aborted) await this.reconcile(session);
     } catch (error) {
-      if (hasReason(error, "leaseNotFound")) session.keepAlive.stop();
+      if (isError(error, "leaseNotFound")) session.keepAlive.stop();
       if (!session.signal.aborted) throw error;
     } finally {
       if (this.signal.aborted || (session.signal.aborted && session !== this.owner)) void session.close();
@@ -116,22 +114,23 @@ export class Registration<V> {
   private async reconcile(session: Session): Promise<void> {
     const { key, value } = this;
     const { client } = this.keyspace;
+    const lease = session.keepAlive.id;
     const { header, kvs } = await client.persist(KVService.methods.range, { key }, session.signal);
     if (value !== this.value) return;
     const pair = kvs[0] && decodeKeyValue(kvs[0]);
-    this.isOwned = pair !== undefined && pair.lease === this.owner?.id;
-    if (pair?.lease === session.id && equalBytes(pair.value, value)) {
+    this.isOwned = pair !== undefined && pair.lease === this.owner?.keepAlive.id;
+    if (pair?.lease === lease && equalBytes(pair.value, value)) {
       this.onStored(session);
       return await this.waitForChange(header!, session);
     }
     // Two registrations of one key must not overwrite each other forever.
-    const isForeign = pair !== undefined && !this.isOwned && ![0n, session.id].includes(pair.lease);
+    const isForeign = pair !== undefined && !this.isOwned && ![0n, lease].includes(pair.lease);
     if (isForeign && !this.mayTakeOver) return await this.waitForChange(header!, session);
     await client.persist(
       KVService.methods.txn,
       {
         compare: [comparison(key, "modRevision", "==", pair?.modRevision ?? 0)],
-        success: [{ case: "requestPut", value: { key, value, lease: session.id } }],
+        success: [{ case: "requestPut", value: { key, value, lease } }],
       },
       session.signal,
     );

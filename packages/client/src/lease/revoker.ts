@@ -6,7 +6,7 @@
 
 import { LeaseService } from "@etcd-ts/proto";
 import { isRecoverable } from "../rpc/recovery.ts";
-import { hasReason, RequestError } from "../rpc/request-error.ts";
+import { isError, RequestError } from "../rpc/request-error.ts";
 import type { RpcClient } from "../rpc/rpc-client.ts";
 import { backoffMs, sleep } from "../runtime/timers.ts";
 
@@ -64,6 +64,6 @@ export class Revoker {
   }
 
   private mustRepeat(error: unknown): boolean {
-    return !hasReason(error, "leaseNotFound") && isRecoverable(this.client, error);
+    return !isError(error, "leaseNotFound") && isRecoverable(this.client, error);
   }
 }

@@ -2,13 +2,14 @@
 
 import { assert } from "@etcd-ts/base";
 import { LeaseService } from "@etcd-ts/proto";
-import { hasReason, RequestError } from "../rpc/request-error.ts";
+import { isError, RequestError } from "../rpc/request-error.ts";
 import type { RequestOptions, RpcClient } from "../rpc/rpc-client.ts";
 import { nowMs, onAbort, sleep } from "../runtime/timers.ts";
 import { type KeepAlive, keepGranted, LeaseLostError } from "./keep-alive.ts";
+import { formatLeaseId, type Lease } from "./lease-id.ts";
 import { Revoker } from "./revoker.ts";
 
-/** The options of a session. `timeoutMs` and `signal` apply only to its creation. */
+/** `timeoutMs` and `signal` apply only to the creation of the session. */
 export interface SessionOptions extends RequestOptions {
   /** How long the lease outlives the last renewal. Default: 30. */
   readonly ttlSeconds?: number | undefined;
@@ -20,11 +21,9 @@ export type Holder = "callback" | "handle";
 const TTL_SECONDS = 30;
 
 /** A lease that is renewed in the background. Pass it as the `lease` of a put. */
-export class Session {
-  /** The ID of the lease. */
-  readonly id: bigint;
-  /** The same ID, under the name that locks and entries use. */
-  readonly lease: bigint;
+export class Session implements Lease {
+  /** 16 hexadecimal digits, as etcdctl prints them. */
+  readonly leaseId: string;
   /** The granted TTL. The server raises a TTL that is below its minimum. */
   readonly ttlSeconds: number;
   /** @internal */
@@ -38,8 +37,7 @@ export class Session {
 
   /** @internal */
   constructor(keepAlive: KeepAlive, ttlSeconds: number, revoke: () => Promise<boolean>) {
-    this.id = keepAlive.id;
-    this.lease = keepAlive.id;
+    this.leaseId = formatLeaseId(keepAlive.id);
     this.ttlSeconds = ttlSeconds;
     this.keepAlive = keepAlive;
     this.revoke = revoke;
@@ -70,16 +68,9 @@ export class Session {
   }
 }
 
-/** The loss that aborted `signal`, if any, with what a callback threw meanwhile as its cause. */
-export function lossBehind({ reason }: AbortSignal, thrown: unknown): LeaseLostError | undefined {
-  if (!(reason instanceof LeaseLostError)) return undefined;
-  if (thrown === undefined || thrown === reason) return reason;
-  return new LeaseLostError(reason.lease, "was lost while the callback ran", thrown);
-}
-
 /** The open sessions of a client. */
 export class SessionRegistry {
-  readonly revoker: Revoker;
+  private readonly revoker: Revoker;
   private readonly client: RpcClient;
   private readonly sessions = new Set<Session>();
 
@@ -106,22 +97,32 @@ export class SessionRegistry {
     return session;
   }
 
-  /** Grants a lease that nothing renews. A failure leaves no lease behind. */
-  async grant(ttl: number, options: RequestOptions): Promise<{ readonly id: bigint; readonly ttl: number }> {
+  /** A failure leaves no lease behind. */
+  private async grant(
+    ttl: number,
+    options: RequestOptions,
+  ): Promise<{ readonly id: bigint; readonly ttl: number }> {
     options.signal?.throwIfAborted();
     // With an ID of our own, a repeated grant creates one lease, and a canceled one can be revoked.
     const id = (crypto.getRandomValues(new BigUint64Array(1))[0]! >> 2n) | (1n << 62n);
     return await this.client.invoke(LeaseService.methods.leaseGrant, { id, ttl }, options).catch((error) => {
-      if (hasReason(error, "leaseExist") && error.outcome === "unknown") return { id, ttl };
+      if (isError(error, "leaseExist") && error.outcome === "unknown") return { id, ttl };
       if (!(error instanceof RequestError && error.outcome === "not-applied")) void this.revoker.revoke(id);
       throw error;
     });
   }
 
-  /** Reports the loss of a session without waiting for its next renewal. */
+  /** For a session or lock that the application holds, and whose signal it may not observe. */
+  reportLoss({ signal }: Session): void {
+    onAbort(signal, () => {
+      if (signal.reason instanceof LeaseLostError) this.client.report(signal.reason);
+    });
+  }
+
+  /** Ends a session without waiting for its next renewal. */
   onLeaseEnded(id: bigint): void {
-    for (const session of this.sessions)
-      if (session.id === id) session.keepAlive.stop(new LeaseLostError(id, "has expired or was revoked"));
+    for (const { keepAlive } of this.sessions)
+      if (keepAlive.id === id) keepAlive.lose("has expired or was revoked");
   }
 
   /** Ends all sessions, but releases no lock whose holder may still work. */

@@ -7,7 +7,7 @@
 import { Code, ERRORS } from "@etcd-ts/proto";
 import { check, isObject, type Rule } from "../runtime/arguments.ts";
 import { backoffMs, nowMs, sleep } from "../runtime/timers.ts";
-import { hasReason, RequestError } from "./request-error.ts";
+import { isError, RequestError } from "./request-error.ts";
 import { type Provider, RotatingSecret } from "./rotating-secret.ts";
 
 /** The name and password of an etcd user. */
@@ -56,7 +56,7 @@ export class RotatingCredentials {
       await authenticate(credentials);
     } catch (error) {
       this.failure = undefined;
-      if (!hasReason(error, "authFailed")) throw error;
+      if (!isError(error, "authFailed")) throw error;
       const count = same?.count ?? 0;
       const resendAtMs = nowMs() + backoffMs(count, RESEND_DELAY_MS, RESEND_DELAY_MS_MAX);
       this.rejected = { user, password, count: count + 1, resendAtMs };

@@ -50,7 +50,7 @@ export class LinkProbe {
       this.needsRange = { token };
     }
     let read = await this.send(range, tinyRange(), metadata, timeoutMs);
-    if (read instanceof RequestError && read.reason === "invalidAuthToken")
+    if (read instanceof RequestError && read.errorName === "invalidAuthToken")
       read = await this.send(range, tinyRange(), anonymous, timeoutMs);
     this.header = read instanceof RequestError ? createResponseHeader() : read.header;
     return read instanceof RequestError ? this.verdictOf(read) : "served";

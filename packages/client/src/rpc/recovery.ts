@@ -1,13 +1,15 @@
-/** Which failures the helpers that run until they are stopped wait out, and how they pause. */
+/** Tasks that run until they are stopped: which failures they wait out, and how they end. */
 
+import { errorMessage } from "@etcd-ts/base";
 import { Code } from "@etcd-ts/proto";
-import { backoffMs, nowMs, sleep } from "../runtime/timers.ts";
-import { type ErrorReason, RequestError } from "./request-error.ts";
+import { backoffMs, nowMs, sleep, waitFor } from "../runtime/timers.ts";
+import { type ErrorName, RequestError } from "./request-error.ts";
 import { isTransient } from "./retry-policy.ts";
 import type { RpcClient } from "./rpc-client.ts";
+import { startWait, type WaitOptions } from "./time-budget.ts";
 
 /** These end when an operator intervenes, or when the work starts over. */
-const TEMPORARY_REASONS: readonly (ErrorReason | undefined)[] = [
+const TEMPORARY_ERRORS: readonly (ErrorName | undefined)[] = [
   "noSpace",
   "corrupt",
   "compacted",
@@ -21,10 +23,10 @@ const STABLE_MS = 5000;
 /** Whether starting over can succeed without a change to the program or its permissions. */
 export function isRecoverable(client: RpcClient, error: unknown): boolean {
   if (!(error instanceof RequestError) || client.closed.aborted) return false;
-  const { code, reason, row } = error;
-  if (reason === "authFailed" || reason === "invalidAuthToken") return client.mayOutlast(reason);
+  const { code, errorName: name, row } = error;
+  if (name === "authFailed" || name === "invalidAuthToken") return client.mayOutlast(name);
   if (code === Code.Unknown && row === undefined) return true; // from a proxy or load balancer
-  return isTransient(error) || row?.retry === "elsewhere" || TEMPORARY_REASONS.includes(reason);
+  return isTransient(error) || row?.retry === "elsewhere" || TEMPORARY_ERRORS.includes(name);
 }
 
 /**
@@ -47,4 +49,39 @@ export async function repeatUntilAborted(
     if (nowMs() - startMs > STABLE_MS) failures = 0;
     await sleep(backoffMs(failures), signal);
   }
+}
+
+/** A cache or a registration. */
+export interface BackgroundTask {
+  /** Names the task in a report, as in `the cache of "config/"`. */
+  readonly description: string;
+  readonly controller: AbortController;
+  /** Resolves when the caller can use the task. */
+  readonly started: Promise<void>;
+  attempt(): Promise<void>;
+  isExpected(error: unknown): boolean;
+}
+
+/**
+ * Runs a task until its controller aborts, and resolves when it has started. A permanent error ends
+ * the task: before the start this rejects with it, and afterwards the client reports it.
+ */
+export async function startTask(
+  client: RpcClient,
+  task: BackgroundTask,
+  options: WaitOptions,
+): Promise<void> {
+  const { controller } = task;
+  const wait = startWait(client, options);
+  if (wait.signal.aborted) controller.abort(wait.signal.reason);
+  let isStarted = false;
+  repeatUntilAborted(client, controller.signal, task.attempt, task.isExpected).catch((cause: unknown) => {
+    controller.abort(cause);
+    if (isStarted)
+      client.report(new Error(`${task.description} has ended: ${errorMessage(cause)}`, { cause }));
+  });
+  isStarted = await waitFor(task.started, Number.POSITIVE_INFINITY, wait.signal, controller.signal);
+  if (!isStarted) controller.abort(wait.signal.reason);
+  wait.abort();
+  controller.signal.throwIfAborted();
 }

@@ -10,11 +10,46 @@ import { brand } from "../runtime/brand.ts";
  */
 export type Outcome = "not-applied" | "unknown";
 
-/**
- * The name of one of etcd's errors, such as `"compacted"`, `"noSpace"` or `"permissionDenied"`, or
- * `"unreachable"` if no endpoint accepted a connection.
- */
-export type ErrorReason = keyof typeof ERRORS | "unreachable";
+/** The causes that a program can act on. Later releases can add more. */
+export type ErrorReason =
+  | "timeout"
+  | "unreachable"
+  | "closed"
+  | "noLeader"
+  | "tooManyRequests"
+  | "noSpace"
+  | "tooLarge"
+  | "compacted"
+  | "futureRevision"
+  | "keyNotFound"
+  | "leaseNotFound"
+  | "authFailed"
+  | "permissionDenied"
+  | "learnerNotReady";
+
+/** A row of the table of etcd's errors. These names are not public. */
+export type ErrorName = keyof typeof ERRORS;
+
+const REASONS: Partial<Record<ErrorName, ErrorReason>> = {
+  timeout: "timeout",
+  timeoutDueToLeaderFail: "timeout",
+  timeoutDueToConnectionLost: "timeout",
+  timeoutWaitAppliedIndex: "timeout",
+  timeoutLeaderTransfer: "timeout",
+  contextDeadlineExceeded: "timeout",
+  noLeader: "noLeader",
+  tooManyRequests: "tooManyRequests",
+  noSpace: "noSpace",
+  requestTooLarge: "tooLarge",
+  tooManyOps: "tooLarge",
+  compacted: "compacted",
+  futureRev: "futureRevision",
+  keyNotFound: "keyNotFound",
+  leaseNotFound: "leaseNotFound",
+  authFailed: "authFailed",
+  permissionDenied: "permissionDenied",
+  learnerNotReady: "learnerNotReady",
+};
 
 /** The start of the message for the reason `"unreachable"`. */
 export const UNREACHABLE = "cannot connect to ";
@@ -28,24 +63,32 @@ export class RequestError extends EtcdError {
   override readonly name = "RequestError";
   /** Whether the request can have changed anything. */
   readonly outcome: Outcome;
-  /** Undefined if the error is not one of etcd's, such as a broken connection. */
+  /** Undefined for other causes, such as a broken connection. */
   readonly reason: ErrorReason | undefined;
+  /** @internal Undefined if the error is not one of etcd's. */
+  readonly errorName: ErrorName | undefined;
   /** @internal Whether the last attempt reached no server. */
   readonly isUnsent: boolean;
 
   constructor(status: Status, isUnsent: boolean, outcome?: Outcome, cause?: unknown) {
     super(status, cause);
     const { row } = this;
-    this.reason =
-      isUnsent && status.message.startsWith(UNREACHABLE)
-        ? "unreachable"
-        : row && (Object.keys(ERRORS) as (keyof typeof ERRORS)[]).find((name) => ERRORS[name] === row);
+    this.errorName = row && (Object.keys(ERRORS) as ErrorName[]).find((name) => ERRORS[name] === row);
+    this.reason = this.errorName ? REASONS[this.errorName] : undefined;
+    this.reason ??= transportReason(status, isUnsent);
     this.isUnsent = isUnsent;
     this.outcome = outcome ?? (isUnsent || isRejection(status) ? "not-applied" : "unknown");
   }
 }
 
 export const CLIENT_CLOSED: Status = { code: Code.Canceled, message: "the client is closed" };
+
+function transportReason({ code, message }: Status, isUnsent: boolean): ErrorReason | undefined {
+  if (isUnsent && message.startsWith(UNREACHABLE)) return "unreachable";
+  if (message === CLIENT_CLOSED.message) return "closed";
+  if (code === Code.ResourceExhausted && message.includes("larger than max")) return "tooLarge";
+  return code === Code.DeadlineExceeded ? "timeout" : undefined;
+}
 
 /** ResourceExhausted is absent: upstream can apply a write and then report NOSPACE. */
 const REJECTION_CODES: readonly Code[] = [
@@ -66,8 +109,8 @@ function isRejection({ code, message }: Status): boolean {
   return row.retry === "elsewhere" || REJECTION_CODES.includes(code);
 }
 
-export function hasReason(error: unknown, reason: ErrorReason): boolean {
-  return error instanceof RequestError && error.reason === reason;
+export function isError(error: unknown, name: ErrorName): boolean {
+  return error instanceof RequestError && error.errorName === name;
 }
 
 /** Whether the call that failed with this error reached no server. */

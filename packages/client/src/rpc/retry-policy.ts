@@ -73,7 +73,7 @@ export function isMemberFault(error: RequestError): boolean {
 }
 
 /** These arrive with the code Unknown, during a leader change, a shutdown or an overload. */
-const TRANSIENT_REASONS: readonly RequestError["reason"][] = [
+const TRANSIENT_ERRORS: readonly RequestError["errorName"][] = [
   "tooManyRequests",
   "proposalDropped",
   "raftStopped",
@@ -89,9 +89,9 @@ const TRANSIENT_REASONS: readonly RequestError["reason"][] = [
  */
 export function isTransient(error: unknown): boolean {
   if (!(error instanceof RequestError)) return false;
-  const { code, message, reason, row } = error;
+  const { code, message, errorName, row } = error;
   if (code === Code.Canceled) return message !== CLIENT_CLOSED.message;
   if (code === Code.Unavailable || code === Code.DeadlineExceeded || code === Code.Internal) return true;
   // Upstream's gRPC proxy changes the code of a member's error to Unknown.
-  return row?.code === Code.Unavailable || TRANSIENT_REASONS.includes(reason);
+  return row?.code === Code.Unavailable || TRANSIENT_ERRORS.includes(errorName);
 }

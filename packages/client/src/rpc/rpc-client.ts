@@ -24,7 +24,7 @@ import { type Credentials, RotatingCredentials } from "./credentials.ts";
 import { EndpointPool } from "./endpoint-pool.ts";
 import { MOVED } from "./link.ts";
 import { MemberMonitor } from "./member-monitor.ts";
-import { CLIENT_CLOSED, hasReason, type Outcome, RequestError } from "./request-error.ts";
+import { CLIENT_CLOSED, isError, type Outcome, RequestError } from "./request-error.ts";
 import { completeMessage, type PartialMessage } from "./request-message.ts";
 import {
   callKind,
@@ -98,6 +98,8 @@ export interface RpcClientOptions {
    */
   readonly probeIntervalMs?: number;
   readonly onFailedAttempt?: ((failure: FailedAttempt) => void) | undefined;
+  /** Receives what `report` is given. Default: prints a warning. */
+  readonly onError?: ((error: unknown) => void) | undefined;
   /** A canceled call rejects with its signal's reason, as `fetch` does, not with a status. */
   readonly rejectsWithAbortReason?: boolean;
 }
@@ -274,6 +276,13 @@ export class RpcClient {
     this.pool.close();
   }
 
+  /** For an error of background work, which no promise can reject with. */
+  report(error: unknown): void {
+    const { onError = (it) => console.warn("etcd-ts:", it) } = this.options;
+    // An exception of the callback must not unwind through that work.
+    queueMicrotask(() => onError(error));
+  }
+
   onProviderError(error: RequestError): void {
     this.options.onFailedAttempt?.({ endpoint: this.pool.current, path: "", attempt: 0, error });
   }
@@ -308,7 +317,7 @@ export class RpcClient {
     try {
       this.token = (await this.unary(AuthService.methods.authenticate, request, { timeoutMs })).token;
     } catch (error) {
-      if (!hasReason(error, "authNotEnabled")) throw error;
+      if (!isError(error, "authNotEnabled")) throw error;
       this.token = undefined;
     }
     this.needsLogin = false;
@@ -376,7 +385,7 @@ export class RpcClient {
           attempt++;
           // A token that the caller passes is never replaced, so repeating the call cannot help.
           const isOutdated =
-            error.reason === "authOldRevision" &&
+            error.errorName === "authOldRevision" &&
             attempt < ATTEMPTS_MAX &&
             options.metadata?.token === undefined;
           if (error.row?.retry === "reauthenticate" && hasCredentials && (mayLogIn || isOutdated)) {

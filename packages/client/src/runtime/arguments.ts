@@ -6,7 +6,11 @@
 import { losslessBytes, losslessString } from "@etcd-ts/proto";
 
 /** A description of the accepted values, and the test for them. */
-export type Rule = readonly [expected: string, accepts: (value: unknown) => boolean];
+export type Rule = readonly [
+  expected: string,
+  accepts: (value: unknown) => boolean,
+  asOption?: "rejects undefined",
+];
 export type Rules = Readonly<Record<string, Rule>>;
 
 /** Unlike `instanceof`, this accepts arrays of another realm, such as Jest's sandbox. */
@@ -46,14 +50,9 @@ export const INTEGER: Rule = ["an integer", Number.isInteger];
 export const POSITIVE: Rule = ["a positive integer", (v) => Number.isSafeInteger(v) && Number(v) > 0];
 export const DURATION: Rule = ["a positive number of milliseconds", (v) => typeof v === "number" && v > 0];
 export const ID: Rule = ["a 64-bit bigint", isId];
-export const LEASE: Rule = [
-  "a lease, a session, a lock or a bigint ID",
-  (v) => isId(isObject(v) ? (v.id ?? v.lease) : v),
-];
 export const SIGNAL: Rule = ["an AbortSignal", (v) => isObject(v) && typeof v.aborted === "boolean"];
 
 export const REQUEST_RULES: Rules = { timeoutMs: DURATION, signal: SIGNAL };
-export const RUN_RULES: Rules = { ttlSeconds: POSITIVE, signal: SIGNAL };
 
 export function oneOf(...choices: readonly string[]): Rule {
   return [`one of "${choices.join('", "')}"`, (value) => choices.some((choice) => choice === value)];
@@ -68,7 +67,7 @@ export function check<T>(name: string, value: T, rule: Rule): T {
   throw new TypeError(`${name} must be ${rule[0]}; received ${actual}`);
 }
 
-/** Returns `options`, or throws a TypeError. An option that is `undefined` counts as absent. */
+/** Returns `options`, or throws a TypeError. Most options count as absent if undefined. */
 export function checkOptions<T extends object>(options: T, rules: Rules): T {
   if (!OBJECT[1](options))
     throw new TypeError(
@@ -77,7 +76,8 @@ export function checkOptions<T extends object>(options: T, rules: Rules): T {
   for (const name in options) {
     if (!Object.hasOwn(rules, name))
       throw new TypeError(`unknown option "${name}"; expected one of: ${Object.keys(rules).join(", ")}`);
-    if (options[name] !== undefined) check(name, options[name], rules[name]!);
+    const rule = rules[name]!;
+    if (options[name] !== undefined || rule[2]) check(name, options[name], rule);
   }
   return options;
 }

@@ -5,7 +5,7 @@
  */
 
 import { keyString } from "@etcd-ts/base";
-import type { RawApi } from "@etcd-ts/client/browser";
+import type { RawApi } from "@etcd-ts/client/raw";
 import { decodeEvent, decodeKeyValue, EventType } from "@etcd-ts/proto";
 import { encodeSpan, type Key, keySpan, type Span } from "../keys/key.ts";
 import { watchSpans } from "../keys/watch.ts";

@@ -1,6 +1,7 @@
 /** The clients that cause the load, as in `etcdctl top clients`. */
 
-import { Code, RequestError } from "@etcd-ts/client/browser";
+import { RequestError } from "@etcd-ts/client/browser";
+import { Code } from "@etcd-ts/client/raw";
 import { etcd } from "../session.ts";
 import { Await, Card, Table } from "../ui/elements.tsx";
 import { number, rounded, size, t } from "../ui/locale.ts";

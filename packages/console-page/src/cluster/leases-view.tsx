@@ -124,7 +124,7 @@ function LeaseRow({ lease }: { lease: Lease }) {
           title={t(`Revoke lease ${hex}`, `撤销租约 ${hex}`)}
           verb={t("Revoke", "撤销租约")}
           isDangerous
-          run={() => etcd.leases.revoke(id)}
+          run={() => etcd.raw.lease.leaseRevoke({ id })}
         >
           <p>
             {t(
@@ -167,7 +167,7 @@ function Countdown({ lease: { endMs, grantedTtl } }: { lease: Lease }) {
 
 /** One request at a time, which leaves the browser's other connections free. */
 async function readLeases(only: string, page: number, signal: AbortSignal) {
-  const all = await etcd.leases.list({ signal });
+  const all = (await etcd.raw.lease.leaseLeases({}, { signal })).leases.map(({ id }) => id);
   const ids = all.filter((id) => only === "" || id.toString(16) === only).sort((a, b) => Number(a - b));
   const leases: Lease[] = [];
   for (const id of ids.slice((page - 1) * PAGE_LEASES, page * PAGE_LEASES))

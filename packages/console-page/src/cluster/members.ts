@@ -7,7 +7,8 @@
  */
 
 import { errorMessage } from "@etcd-ts/base";
-import { Code, RequestError } from "@etcd-ts/client/browser";
+import { RequestError } from "@etcd-ts/client/browser";
+import { Code } from "@etcd-ts/client/raw";
 import { Metrics, PROBE_PATH, stateOf } from "@etcd-ts/doctor";
 import type { Member, StatusResponse } from "@etcd-ts/proto";
 import { useLayoutEffect, useState } from "preact/hooks";

@@ -21,8 +21,8 @@ function storeOf(count: number, before = (_written: number) => {}) {
       0,
     );
     if (Math.max(compare.length, success.length) > OPS_MAX)
-      throw Object.assign(new Error(), { reason: "tooManyOps" });
-    if (bytes > BYTES_MAX) throw Object.assign(new Error(), { reason: "requestTooLarge" });
+      throw Object.assign(new Error(), { errorName: "tooManyOps" });
+    if (bytes > BYTES_MAX) throw Object.assign(new Error(), { errorName: "requestTooLarge" });
     before(revision - 1);
     const succeeded = compare.every(
       ({ key, modRevision }) => (keys.get(keyString(key)) ?? 0) === modRevision,

@@ -4,7 +4,8 @@
  */
 
 import { equalBytes, keyBytes, keyString } from "@etcd-ts/base";
-import type { RawApi, RequestError } from "@etcd-ts/client/browser";
+import type { RequestError } from "@etcd-ts/client/browser";
+import type { RawApi } from "@etcd-ts/client/raw";
 import { CompareResult, CompareTarget, decodeKeyValue, type TxnResponse } from "@etcd-ts/proto";
 import { exceedsSizeLimit } from "@etcd-ts/undo";
 import { contains, type Key, type Span } from "./key.ts";
@@ -108,7 +109,7 @@ export async function writeSteps(
     } catch (thrown) {
       const error = thrown as RequestError;
       const isTooLarge = exceedsSizeLimit(error);
-      if (batch.length > 1 && error.reason === "tooManyOps") limits.steps = smaller;
+      if (batch.length > 1 && error.errorName === "tooManyOps") limits.steps = smaller;
       else if (batch.length > 1 && isTooLarge) limits.bytes = bytesOf(batch) / 2;
       else if (skips && isTooLarge) outcome.tooLarge.push(steps[next++]!.key);
       else {

@@ -4,7 +4,7 @@
  */
 
 import { keyString } from "@etcd-ts/base";
-import type { RawApi } from "@etcd-ts/client/browser";
+import type { RawApi } from "@etcd-ts/client/raw";
 import { decodeKeyValue, type KeyValue, type RangeRequest, SortOrder, SortTarget } from "@etcd-ts/proto";
 import { childPrefix, END, encodeSpan, intersect, type Key, keySpan, prefixSpan, type Span } from "./key.ts";
 

@@ -1,6 +1,6 @@
 /** Watches of ranges of keys, from a revision in the past. */
 
-import type { RawApi } from "@etcd-ts/client/browser";
+import type { RawApi } from "@etcd-ts/client/raw";
 import type { WatchCreateRequest } from "@etcd-ts/proto";
 import { encodeSpan, type Span } from "./key.ts";
 

@@ -1,6 +1,8 @@
 /** The versions of one key: following the current one, and writing the next. */
 
 import { equalBytes, keyBytes } from "@etcd-ts/base";
+import type { Entry } from "@etcd-ts/client/browser";
+import { parseLeaseId } from "@etcd-ts/client/lease-id";
 import type { KeyValue } from "@etcd-ts/proto";
 import type { Key } from "../keys/key.ts";
 import { etcd, isVisible, keyReader } from "../session.ts";
@@ -30,7 +32,7 @@ export function useLiveKey(key: Key) {
       let isScheduled = false;
       for await (const update of etcd.bytes().follow({ key: keyBytes(key), signal })) {
         const last = update.type === "reset" ? update.entries[0] : update.events.at(-1);
-        const current = last?.value === undefined ? undefined : last;
+        const current = last?.value === undefined ? undefined : versionOf(last);
         if (current?.modRevision === live.current?.modRevision) continue;
         live = { current, latest: current ?? live.latest };
         if (isScheduled) continue;
@@ -58,7 +60,11 @@ export async function writeAfter(base: Version | undefined, name: Key, value: Ui
     .else((otherwise) => otherwise.get(key))
     .commit();
   if (result.succeeded) return { revisions: [result.revision] };
-  const [theirs] = result.results;
+  const theirs = result.results[0] && versionOf(result.results[0]);
   // A browser can send a request twice, which then conflicts with itself.
   return theirs !== undefined && equalBytes(theirs.value, value) ? { revisions: [] } : { theirs };
+}
+
+function versionOf(entry: Entry<Uint8Array>): Version {
+  return { ...entry, lease: parseLeaseId(entry.leaseId ?? "0") };
 }

@@ -4,7 +4,7 @@
  */
 
 import { randomUUID } from "node:crypto";
-import type { Etcd, LeaseReference } from "@etcd-ts/client/node";
+import type { Etcd, Lease } from "@etcd-ts/client/node";
 import { type ClientOptions, type ClusterOptions, checkOptions, flagTexts, isObject } from "./options.ts";
 import { faultsOf, OwnedClients } from "./owned-clients.ts";
 import type { RaftProgress } from "./protocol.ts";
@@ -46,7 +46,7 @@ export interface EtcdCluster extends AsyncDisposable {
   /** Closes the client connections of all members that are not paused, without notice. */
   dropConnections(): Promise<void>;
   /** Like {@link EtcdServer.expireLease}, and waits until the available members have applied it. */
-  expireLease(lease: LeaseReference): Promise<void>;
+  expireLease(lease: Pick<Lease, "leaseId"> | string): Promise<void>;
   /** Like {@link EtcdServer.compact}, and waits until the available members have applied it. */
   compact(revision?: number): Promise<number>;
   /** Stops all members and removes their data. It can be called repeatedly. */
@@ -129,7 +129,7 @@ class EmbeddedCluster implements EtcdCluster {
     );
   }
 
-  async expireLease(lease: LeaseReference): Promise<void> {
+  async expireLease(lease: Pick<Lease, "leaseId"> | string): Promise<void> {
     await (await this.leader()).expireLease(lease);
     await this.waitUntilApplied();
   }

@@ -1,7 +1,7 @@
 /** The messages between an application and the worker thread of an embedded member. */
 
 import type { CallReply } from "@etcd-ts/base";
-import type { ChannelCallOptions } from "@etcd-ts/client/node";
+import type { ChannelCallOptions } from "@etcd-ts/client/raw";
 import type { Status } from "@etcd-ts/proto";
 
 export type FlagTexts = Readonly<Record<string, string>>;

@@ -6,8 +6,8 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { leaseId } from "@etcd-ts/client";
-import type { Etcd, LeaseReference } from "@etcd-ts/client/node";
+import { parseLeaseId } from "@etcd-ts/client/lease-id";
+import type { Etcd, Lease } from "@etcd-ts/client/node";
 import { MemberThread } from "./member-thread.ts";
 import { type ClientOptions, checkOptions, flagTexts, type ServerOptions } from "./options.ts";
 import { faultsOf, OwnedClients, reportExpiry } from "./owned-clients.ts";
@@ -64,7 +64,7 @@ export interface EtcdServer extends AsyncDisposable {
    * Ends a lease and deletes its keys, as its expiry would. Rejects if it does not exist. Its
    * session is lost at once if the client is from `client()` and not isolated.
    */
-  expireLease(lease: LeaseReference): Promise<void>;
+  expireLease(lease: Pick<Lease, "leaseId"> | string): Promise<void>;
   /** Discards the history before a revision, by default the current one. Returns that revision. */
   compact(revision?: number): Promise<number>;
   /** Stops for good, and removes a temporary data directory. It can be called repeatedly. */
@@ -247,8 +247,8 @@ export class EmbeddedServer implements EtcdServer {
     await this.activeThread().call("dropConnections");
   }
 
-  async expireLease(lease: LeaseReference): Promise<void> {
-    const id = BigInt.asIntN(64, leaseId(lease));
+  async expireLease(lease: Pick<Lease, "leaseId"> | string): Promise<void> {
+    const id = parseLeaseId(typeof lease === "string" ? lease : lease?.leaseId);
     await this.activeThread().call("expireLease", id);
     reportExpiry(id);
   }

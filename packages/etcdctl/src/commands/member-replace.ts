@@ -68,7 +68,7 @@ const REPAIR = `Find the member that differs with "etcdctl endpoint hashkv --clu
 /** Enough to outlast an election. Once the plan is printed, attempts are unlimited. */
 const FIRST_SURVEY_ATTEMPTS = 5;
 /** The survey was outdated, or a member is still catching up. */
-const RETRIED: readonly RequestError["reason"][] = [
+const RETRIED: readonly RequestError["errorName"][] = [
   "peerUrlExist",
   "memberNotFound",
   "memberNotLearner",
@@ -208,7 +208,7 @@ class Replacer {
         throw new NotReady(`${name} is ${raftIndex - raftAppliedIndex} entries behind`);
     } while (performance.now() < endMs);
     await this.compareHashes(await this.survey(), learner).catch(async (error) => {
-      if (!(error instanceof RequestError && error.reason === "notSupportedForLearner")) throw error;
+      if (!(error instanceof RequestError && error.errorName === "notSupportedForLearner")) throw error;
       // An upstream learner does not serve its hash, so it is compared after the promotion.
       await this.compareHashes(await this.survey());
     });
@@ -358,7 +358,7 @@ class Replacer {
       } catch (error) {
         const isRetried =
           error instanceof RequestError
-            ? isTransient(error) || RETRIED.includes(error.reason)
+            ? isTransient(error) || RETRIED.includes(error.errorName)
             : error instanceof NotReady;
         if (!isRetried || made >= attempts) throw error;
         this.say(`Waiting: ${errorText(error)}`);

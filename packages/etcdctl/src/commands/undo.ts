@@ -55,7 +55,7 @@ const KINDS = {
 };
 const INCOMPLETE =
   "Warning: a part of the history cannot be read. A key that was created and deleted again in it returns too.\n";
-const ADVICE: Partial<Record<NonNullable<RequestError["reason"]>, string>> = {
+const ADVICE: Partial<Record<NonNullable<RequestError["errorName"]>, string>> = {
   compacted: "Read the old keys with --from-backup or --from-snapshot.",
   noSpace:
     'A NOSPACE alarm blocks writes. A compaction discards the old keys, so run "etcdctl snapshot save" before you free space and run "etcdctl alarm disarm". Then repeat this command with --from-snapshot.',
@@ -79,7 +79,7 @@ export const undoCommand: Command = command({
       await confirmAndApply(cluster, await makePlan(cluster, session.flags, args), session.flags);
     } catch (error) {
       if (error instanceof CommandError) throw error;
-      const advice = error instanceof RequestError && error.reason && ADVICE[error.reason];
+      const advice = error instanceof RequestError && error.errorName && ADVICE[error.errorName];
       throw new CommandError(EXIT_ERROR, `${errorText(error)}${advice ? `\n${advice}` : ""}`);
     }
   }),

@@ -1,8 +1,10 @@
-/** A local copy of a range. It always equals the range at one revision. */
+/** A local copy of a range. Apart from invalid values, it always equals the range at one revision. */
 
-import { decodeEvent, decodeKeyValue, EventType, type WatchResponse } from "@etcd-ts/proto";
-import { repeatUntilAborted } from "../rpc/recovery.ts";
-import { childController, noop, nowMs, waitFor } from "../runtime/timers.ts";
+import { utf8String } from "@etcd-ts/base";
+import { decodeEvent, decodeKeyValue, EventType, type KeyValue, type WatchResponse } from "@etcd-ts/proto";
+import { startTask } from "../rpc/recovery.ts";
+import type { WaitOptions } from "../rpc/time-budget.ts";
+import { childController, noop, nowMs } from "../runtime/timers.ts";
 import {
   PROGRESS_INTERVAL_MS,
   ResumableWatch,
@@ -13,26 +15,27 @@ import type { ByteRange, Entry, KeyRange, Keyspace } from "./keyspace.ts";
 import { readPages } from "./listing.ts";
 import type { InvalidValueError } from "./value-codec.ts";
 
-/** The options of `mirror`. Without a range, it covers the whole namespace. */
-export interface MirrorOptions<V> extends KeyRange {
-  /** Closes the mirror, at any time. */
-  readonly signal?: AbortSignal | undefined;
+/** The options of `cache`. Without a range, it covers the whole namespace. */
+export interface CacheOptions<V> extends KeyRange, WaitOptions {
   /**
    * Called after the first load, after changes, and when `isStale` changes. `keys` were written or
-   * deleted since the last call. An exception ends the mirror.
+   * deleted since the last call. An exception goes to the client's `onError`.
    */
-  readonly onChange?: ((mirror: Mirror<V>, keys: readonly string[]) => void) | undefined;
-  /** Receives invalid values, whose keys then count as absent. By default they end the mirror. */
+  readonly onChange?: ((cache: Cache<V>, keys: readonly string[]) => void) | undefined;
+  /**
+   * Receives invalid values. Such a key keeps its last valid entry, or is absent if the cache has
+   * seen none. Default: the client's `onError`.
+   */
   readonly onInvalid?: ((error: InvalidValueError) => void) | undefined;
 }
 
 /** A live map of entries, in no particular order. During an outage it keeps the last ones. */
-export class Mirror<V> implements Iterable<Entry<V>> {
-  /** Aborts when the mirror has ended: by `close`, or with a permanent error as its reason. */
+export class Cache<V> implements Iterable<Entry<V>> {
+  /** Aborts when the cache has ended: by `close`, or with a permanent error as its reason. */
   readonly signal: AbortSignal;
   private readonly keyspace: Keyspace<V>;
   private readonly range: ByteRange;
-  private readonly options: MirrorOptions<V>;
+  private readonly options: CacheOptions<V>;
   private readonly controller: AbortController;
   private entries = new Map<string, Entry<V>>();
   private appliedRevision = 0;
@@ -42,11 +45,11 @@ export class Mirror<V> implements Iterable<Entry<V>> {
   private onLoaded = noop;
 
   /** @internal */
-  constructor(keyspace: Keyspace<V>, options: MirrorOptions<V>) {
+  constructor(keyspace: Keyspace<V>, options: CacheOptions<V>) {
     this.keyspace = keyspace;
     this.range = keyspace.range(options);
     this.options = options;
-    this.controller = childController(keyspace.client.draining, options.signal);
+    this.controller = childController(keyspace.client.draining);
     this.signal = this.controller.signal;
   }
 
@@ -56,7 +59,7 @@ export class Mirror<V> implements Iterable<Entry<V>> {
   }
 
   /**
-   * False only while the mirror is connected, and a linearizable read that began in the last 15
+   * False only while the cache is connected, and a linearizable read that began in the last 15
    * seconds has shown it to be current.
    */
   get isStale(): boolean {
@@ -92,16 +95,16 @@ export class Mirror<V> implements Iterable<Entry<V>> {
 
   /** @internal Resolves after the first load. */
   async start(): Promise<this> {
-    const { signal } = this;
-    const loaded = new Promise<void>((resolve) => {
-      this.onLoaded = resolve;
-    });
-    const isGap = (error: unknown) => error instanceof WatchGapError;
-    repeatUntilAborted(this.keyspace.client, signal, () => this.loadAndFollow(), isGap).catch((error) =>
-      this.controller.abort(error),
-    );
-    await waitFor(loaded, Number.POSITIVE_INFINITY, signal);
-    signal.throwIfAborted();
+    const task = {
+      description: `the cache of ${JSON.stringify(utf8String(this.range.key))}`,
+      controller: this.controller,
+      started: new Promise<void>((resolve) => {
+        this.onLoaded = resolve;
+      }),
+      attempt: () => this.loadAndFollow(),
+      isExpected: (error: unknown) => error instanceof WatchGapError,
+    };
+    await startTask(this.keyspace.client, task, this.options);
     return this;
   }
 
@@ -113,7 +116,7 @@ export class Mirror<V> implements Iterable<Entry<V>> {
     for await (const { header, pairs } of readPages(keyspace.client, range, { signal })) {
       observed = header;
       for (const pair of pairs) {
-        const entry = keyspace.validEntry(pair, this.options.onInvalid);
+        const entry = this.entryOf(pair);
         if (entry !== undefined) entries.set(entry.key, entry);
       }
     }
@@ -146,23 +149,34 @@ export class Mirror<V> implements Iterable<Entry<V>> {
     }
   }
 
-  /** Returns the affected keys. Decodes first, so that an invalid value leaves no half revision. */
+  /** Returns the affected keys. */
   private apply({ header, events }: WatchResponse): string[] {
     const { keyspace, entries } = this;
-    const changes = new Map<string, Entry<V> | undefined>();
+    const keys = new Set<string>();
     let revision = header?.revision ?? 0;
     for (const bytes of events) {
       const { type, kv } = decodeEvent(bytes);
       const pair = decodeKeyValue(kv!);
-      const entry = type === EventType.DELETE ? undefined : keyspace.validEntry(pair, this.options.onInvalid);
-      changes.set((entry ?? keyspace.info(pair)).key, entry);
+      const entry = type === EventType.DELETE ? undefined : this.entryOf(pair);
+      const { key } = entry ?? keyspace.info(pair);
+      if (entry !== entries.get(key)) keys.add(key);
+      if (entry === undefined) entries.delete(key);
+      else entries.set(key, entry);
       revision = pair.modRevision;
     }
-    for (const [key, entry] of changes)
-      if (entry !== undefined) entries.set(key, entry);
-      else if (!entries.delete(key)) changes.delete(key);
     this.appliedRevision = Math.max(this.appliedRevision, revision);
-    return [...changes.keys()];
+    return [...keys];
+  }
+
+  /** A bad edit must not remove a setting, so it yields the entry that it has replaced. */
+  private entryOf(pair: KeyValue): Entry<V> | undefined {
+    const { keyspace } = this;
+    const { onInvalid = (error) => keyspace.client.report(error) } = this.options;
+    // The callback must not see half a revision, and its exception must not end the cache.
+    const entry = keyspace.validEntry(pair, (error) => queueMicrotask(() => this.callBack(onInvalid, error)));
+    if (entry !== undefined) return entry;
+    const last = this.entries.get(keyspace.info(pair).key);
+    return last?.createRevision === pair.createRevision ? last : undefined;
   }
 
   private maybeNotify(keys: readonly string[]): void {
@@ -172,10 +186,17 @@ export class Mirror<V> implements Iterable<Entry<V>> {
   private notify(keys: readonly string[]): void {
     if (this.signal.aborted) return;
     this.wasStale = this.isStale;
+    this.callBack(this.options.onChange ?? noop, this, keys);
+  }
+
+  private callBack<Arguments extends unknown[]>(
+    callback: (...args: Arguments) => void,
+    ...args: Arguments
+  ): void {
     try {
-      this.options.onChange?.(this, keys);
+      callback(...args);
     } catch (error) {
-      this.controller.abort(error);
+      this.keyspace.client.report(error);
     }
   }
 }

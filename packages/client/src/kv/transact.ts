@@ -10,12 +10,15 @@ import {
   decodeKeyValue,
   type KeyValue,
   KVService,
+  type PutRequest,
   type RangeResponse,
   type RequestOp,
 } from "@etcd-ts/proto";
-import { hasReason } from "../rpc/request-error.ts";
+import { isError } from "../rpc/request-error.ts";
 import type { RpcClient } from "../rpc/rpc-client.ts";
 import { checkOptions } from "../runtime/arguments.ts";
+import { comparison } from "./comparison.ts";
+import type { WriteOptions } from "./guard.ts";
 import {
   type Key,
   type Keyspace,
@@ -24,25 +27,32 @@ import {
   type LeaseOption,
   type StoreReference,
 } from "./keyspace.ts";
-import { OptimisticWrite, type UpdateOptions } from "./optimistic.ts";
-import { comparison } from "./transaction.ts";
+import { OptimisticWrite } from "./optimistic.ts";
 
-/** The view of the store inside `stm`. */
-export interface Stm<V> {
+/** The view of the store inside `transact`. */
+export interface TransactionView<V> {
   /** Reads from the attempt's snapshot, or returns the attempt's own write. */
   get(key: Key): Promise<V | undefined>;
-  /** Buffers a write. */
+  /** Buffers a write. Without options the key keeps its lease, and so it counts as read. */
   put(key: Key, value: V, options?: LeaseOption): void;
   /** Buffers a deletion. */
   delete(key: Key): void;
   /** The same transaction, with the namespace and value type of another store. */
-  in<W>(store: StoreReference<W>): Stm<W>;
+  in<W>(store: StoreReference<W>): TransactionView<W>;
 }
 
-export async function runStm<V, Result>(
+interface Write {
+  readonly key: Uint8Array;
+  /** Undefined for a deletion. */
+  readonly put: PutRequest | undefined;
+  /** Whether the stored key keeps its lease, if it exists. */
+  readonly keepsLease: boolean;
+}
+
+export async function runTransact<V, Result>(
   keyspace: Keyspace<V>,
-  body: (stm: Stm<V>) => Result | Promise<Result>,
-  options: UpdateOptions,
+  body: (view: TransactionView<V>) => Result | Promise<Result>,
+  options: WriteOptions,
 ): Promise<Result> {
   const call = new OptimisticWrite(keyspace.client, options);
   for (;;) {
@@ -63,7 +73,7 @@ class Attempt {
   private readonly client: RpcClient;
   private readonly call: OptimisticWrite;
   private readonly reads = new Map<string, { key: Uint8Array; pair: Promise<KeyValue | undefined> }>();
-  private readonly writes = new Map<string, RequestOp>();
+  private readonly writes = new Map<string, Write>();
   /** Its revision is the snapshot. Concurrent reads wait for it. */
   private firstRead: Promise<RangeResponse> | undefined;
   private isFinished = false;
@@ -73,16 +83,20 @@ class Attempt {
     this.call = call;
   }
 
-  view<V>(keyspace: Keyspace<V>): Stm<V> {
+  view<V>(keyspace: Keyspace<V>): TransactionView<V> {
     return {
       get: async (key) => await this.get(keyspace, keyspace.key(key)),
       put: (key, value, options = {}) => {
-        const request = keyspace.putRequest(key, value, checkOptions(options, LEASE_RULES));
-        this.write(request.key, { case: "requestPut", value: request });
+        const put = keyspace.putRequest(key, value, checkOptions(options, LEASE_RULES));
+        const name = this.nameOf(put.key);
+        const earlier = this.writes.get(name);
+        const inherits = options.lease === undefined && options.keepLease !== false;
+        if (inherits) put.lease = earlier?.put?.lease ?? 0n;
+        this.writes.set(name, { key: put.key, put, keepsLease: inherits && (earlier?.keepsLease ?? true) });
       },
-      delete: (key) => {
-        const request = createDeleteRangeRequest({ key: keyspace.key(key) });
-        this.write(request.key, { case: "requestDeleteRange", value: request });
+      delete: (relative) => {
+        const key = keyspace.key(relative);
+        this.writes.set(this.nameOf(key), { key, put: undefined, keepsLease: false });
       },
       in: (store) => this.view(keyspaceOf(store, this.client)),
     };
@@ -91,22 +105,33 @@ class Attempt {
   /** Returns false after a conflict. */
   async commit(): Promise<boolean> {
     this.isFinished = true;
+    const operations = await Promise.all([...this.writes.values()].map((write) => this.operationOf(write)));
     const compare = [];
     for (const { key, pair } of this.reads.values())
       compare.push(comparison(key, "modRevision", "==", (await pair)?.modRevision ?? 0));
-    if (this.writes.size > 0)
-      return (await this.call.commit(compare, [...this.writes.values()])) !== undefined;
-    await this.call.checkLock();
+    if (operations.length > 0) return (await this.call.commit(compare, operations)) !== undefined;
+    await this.call.checkGuard();
     return true;
   }
 
+  private async operationOf({ key, put, keepsLease }: Write): Promise<RequestOp> {
+    if (put === undefined) return { case: "requestDeleteRange", value: createDeleteRangeRequest({ key }) };
+    // The server rejects the request to keep the lease of an absent key.
+    put.ignoreLease = keepsLease && (await this.read(key)) !== undefined;
+    return { case: "requestPut", value: put };
+  }
+
   private async get<V>(keyspace: Keyspace<V>, key: Uint8Array): Promise<V | undefined> {
-    const name = this.nameOf(key);
-    const write = this.writes.get(name);
-    if (write) return write.case === "requestPut" ? keyspace.codec.decode(write.value.value) : undefined;
-    if (!this.reads.has(name)) this.reads.set(name, { key, pair: this.fetch(key) });
-    const pair = await this.reads.get(name)!.pair;
+    const write = this.writes.get(this.nameOf(key));
+    if (write) return write.put && keyspace.codec.decode(write.put.value);
+    const pair = await this.read(key);
     return pair && keyspace.entry(pair).value;
+  }
+
+  private read(key: Uint8Array): Promise<KeyValue | undefined> {
+    const name = keyString(key);
+    if (!this.reads.has(name)) this.reads.set(name, { key, pair: this.fetch(key) });
+    return this.reads.get(name)!.pair;
   }
 
   private async fetch(key: Uint8Array): Promise<KeyValue | undefined> {
@@ -118,13 +143,9 @@ class Attempt {
       const [pair] = (await read).kvs;
       return pair && decodeKeyValue(pair);
     } catch (error) {
-      this.isCompacted ||= hasReason(error, "compacted");
+      this.isCompacted ||= isError(error, "compacted");
       throw error;
     }
-  }
-
-  private write(key: Uint8Array, operation: RequestOp): void {
-    this.writes.set(this.nameOf(key), operation);
   }
 
   private nameOf(key: Uint8Array): string {
