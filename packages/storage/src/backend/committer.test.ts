@@ -7,6 +7,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom, utf8Bytes } from "@etcd-ts/base";
 import { createDatabase, Database, DatabaseError, OperationPacker } from "../bbolt/index.ts";
+import { ELEMENT_BYTES, elementCount, isLeaf, PAGE_HEADER_BYTES } from "../bbolt/page-layout.ts";
 import { FaultyDisk } from "../testing/faulty-disk.ts";
 import { BUCKETS, MISS } from "./backend-types.ts";
 import { Committer } from "./committer.ts";
@@ -150,6 +151,21 @@ test("a file without checksums is rejected if a bucket's name is out of order", 
   for (let at = 0; at >= 0; at = bytes.indexOf("authRoles", at + 1)) if (at > 0) bytes.write("q", at);
   disk.writeFile(PATH, bytes);
   assert.throws(() => Committer.open(disk, PATH, { sync: true }), /is not after the one before it/);
+});
+
+test("a file without checksums is rejected if other damage hides the order of its keys", () => {
+  const { disk, storage } = filled(4000);
+  storage.close();
+  const bytes = Buffer.from(disk.readFile(PATH))
+    .fill(0, 80, 88)
+    .fill(0, 4096 + 80, 4096 + 88);
+  for (let at = 2 * 4096; at < bytes.length; at += 4096) {
+    const page = bytes.subarray(at);
+    if (page.readUInt32LE(0) !== at / 4096 || !isLeaf(page)) continue;
+    for (let i = 0; i < elementCount(page); i++) page[PAGE_HEADER_BYTES + i * ELEMENT_BYTES] ||= 2;
+  }
+  disk.writeFile(PATH, bytes);
+  assert.throws(() => Committer.open(disk, PATH, { sync: true }), /has unknown flags/);
 });
 
 test("a consistent index of a wrong length is rejected", () => {

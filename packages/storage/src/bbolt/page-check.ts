@@ -85,8 +85,10 @@ export function checkDatabase(disk: Disk, path: string, lists?: PageLists): Page
 export function mustHaveOrderedKeys(file: DiskFile): void {
   if (hasChecksums(readMeta(file))) return;
   const check = new PageCheck(file);
-  check.run(undefined);
+  const { problems } = check.run(undefined);
   if (check.disorder !== undefined) throw new DatabaseError(check.disorder.text);
+  // The check has stopped early, so the order of the remaining keys is unknown.
+  if (check.isIncomplete) throw new DatabaseError(problems[0]!.text);
 }
 
 const PROBLEMS_MAX = 100;
@@ -100,6 +102,8 @@ interface KeyBounds {
 class PageCheck {
   /** The first key that is out of order. */
   disorder: PageProblem | undefined;
+  /** Whether the tree has so many problems that further ones were not recorded. */
+  isIncomplete = false;
   private readonly file: DiskFile;
   private readonly problems: PageProblem[] = [];
   private pageBytes = 0;
@@ -137,6 +141,7 @@ class PageCheck {
     this.reach(0, 0);
     this.reach(1, 1);
     this.checkTree(meta.root, { lo: undefined, hi: undefined }, 0);
+    this.isIncomplete = this.problems.length >= PROBLEMS_MAX;
     if (meta.freeList !== undefined) this.checkStoredFreeList(meta, meta.freeList);
     if (lists?.freeListReady === true) this.checkLists(lists);
   }
