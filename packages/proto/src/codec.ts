@@ -1,3 +1,8 @@
+/** Message types as values. */
+
+import { allocateBytes, assert } from "@etcd-ts/base";
+import { openReader, type Reader } from "./wire/reader.ts";
+
 /**
  * A message type as a value, for service tables, the gateway and generic tools. Hot code calls the
  * plain functions (`decodePutRequest`, …), which can be inlined.
@@ -12,4 +17,25 @@ export interface Codec<T> {
   /** Writes exactly `sizeOf(message)` bytes from `pos`. Returns the position behind them. */
   write(message: T, buf: Uint8Array, pos: number): number;
   encode(message: T): Uint8Array;
+}
+
+/** It does not refer to the plain `decode` and `encode` functions, so bundles omit unused ones. */
+export function defineCodec<T>(
+  typeName: string,
+  create: Codec<T>["create"],
+  read: (reader: Reader, message: T) => void,
+  sizeOf: Codec<T>["sizeOf"],
+  write: Codec<T>["write"],
+): Codec<T> {
+  const decode = (buf: Uint8Array, start = 0, end = buf.length) => {
+    const message = create();
+    read(openReader(buf, start, end), message);
+    return message;
+  };
+  const encode = (message: T) => {
+    const buf = allocateBytes(sizeOf(message));
+    assert(write(message, buf, 0) === buf.length, "a message is as long as its size says");
+    return buf;
+  };
+  return { typeName, create, decode, sizeOf, write, encode };
 }

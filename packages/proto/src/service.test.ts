@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { decodePutRequest } from "./gen/rpc.ts";
+import { PutRequestCodec } from "./gen/rpc.ts";
 import { KVService, services } from "./gen/services.ts";
 import type { Method } from "./service.ts";
 
@@ -26,7 +26,7 @@ test("every service and method of the API is defined", () => {
 test("a method has its path, kind and codecs", () => {
   const { put, rangeStream } = KVService.methods;
   assert.equal(put.path, "/etcdserverpb.KV/Put");
-  assert.equal(put.request.decode, decodePutRequest);
+  assert.equal(put.request, PutRequestCodec);
   assert.deepEqual([put.kind, rangeStream.kind], ["unary", "serverStream"]);
   const streams = methods
     .filter((method) => method.kind !== "unary")

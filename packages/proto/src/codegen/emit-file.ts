@@ -69,7 +69,7 @@ function imports(file: FileSchema, code: string, schema: readonly FileSchema[]):
   const writing = WIRE_NAMES.filter(uses);
   const lines = [
     `import { ${base.join(", ")} } from "@etcd-ts/base";`,
-    'import type { Codec } from "../codec.ts";',
+    'import { type Codec, defineCodec } from "../codec.ts";',
     `import { ${reading.join(", ")} } from "../wire/reader.ts";`,
     writing.length > 0 ? `import { ${writing.join(", ")} } from "../wire/writer.ts";` : "",
     ...schema.filter((other) => other !== file).map((other) => foreignImport(other, uses)),

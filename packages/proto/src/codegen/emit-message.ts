@@ -278,14 +278,7 @@ function emitEncode({ name, fullName }: MessageSchema): string {
   return buf;
 }
 
-export const ${name}Codec: Codec<${name}> = {
-  typeName: "${fullName}",
-  create: create${name},
-  decode: decode${name},
-  sizeOf: sizeOf${name},
-  write: write${name},
-  encode: encode${name},
-};
+export const ${name}Codec: Codec<${name}> = /* @__PURE__ */ defineCodec("${fullName}", create${name}, read${name}, sizeOf${name}, write${name});
 `;
 }
 

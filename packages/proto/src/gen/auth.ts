@@ -1,7 +1,7 @@
 /** Generated from proto/auth.proto by `npm run generate -w @etcd-ts/proto`: change that, not this. */
 
 import { allocateBytes, assert, EMPTY_BYTES } from "@etcd-ts/base";
-import type { Codec } from "../codec.ts";
+import { type Codec, defineCodec } from "../codec.ts";
 import { openReader, type Reader } from "../wire/reader.ts";
 import { sizeOfBytes, sizeOfLengthAnd, sizeOfString, sizeOfVarint, writeBytes, writeString, writeVarint } from "../wire/writer.ts";
 
@@ -68,14 +68,7 @@ export function encodeUserAddOptions(message: UserAddOptions): Uint8Array {
   return buf;
 }
 
-export const UserAddOptionsCodec: Codec<UserAddOptions> = {
-  typeName: "authpb.UserAddOptions",
-  create: createUserAddOptions,
-  decode: decodeUserAddOptions,
-  sizeOf: sizeOfUserAddOptions,
-  write: writeUserAddOptions,
-  encode: encodeUserAddOptions,
-};
+export const UserAddOptionsCodec: Codec<UserAddOptions> = /* @__PURE__ */ defineCodec("authpb.UserAddOptions", createUserAddOptions, readUserAddOptions, sizeOfUserAddOptions, writeUserAddOptions);
 
 /** Storage record (bucket authUsers). */
 export interface AuthUser {
@@ -170,14 +163,7 @@ export function encodeAuthUser(message: AuthUser): Uint8Array {
   return buf;
 }
 
-export const AuthUserCodec: Codec<AuthUser> = {
-  typeName: "authpb.User",
-  create: createAuthUser,
-  decode: decodeAuthUser,
-  sizeOf: sizeOfAuthUser,
-  write: writeAuthUser,
-  encode: encodeAuthUser,
-};
+export const AuthUserCodec: Codec<AuthUser> = /* @__PURE__ */ defineCodec("authpb.User", createAuthUser, readAuthUser, sizeOfAuthUser, writeAuthUser);
 
 export interface Permission {
   permType: PermissionType;
@@ -257,14 +243,7 @@ export function encodePermission(message: Permission): Uint8Array {
   return buf;
 }
 
-export const PermissionCodec: Codec<Permission> = {
-  typeName: "authpb.Permission",
-  create: createPermission,
-  decode: decodePermission,
-  sizeOf: sizeOfPermission,
-  write: writePermission,
-  encode: encodePermission,
-};
+export const PermissionCodec: Codec<Permission> = /* @__PURE__ */ defineCodec("authpb.Permission", createPermission, readPermission, sizeOfPermission, writePermission);
 
 /** Storage record (bucket authRoles). */
 export interface AuthRole {
@@ -334,11 +313,4 @@ export function encodeAuthRole(message: AuthRole): Uint8Array {
   return buf;
 }
 
-export const AuthRoleCodec: Codec<AuthRole> = {
-  typeName: "authpb.Role",
-  create: createAuthRole,
-  decode: decodeAuthRole,
-  sizeOf: sizeOfAuthRole,
-  write: writeAuthRole,
-  encode: encodeAuthRole,
-};
+export const AuthRoleCodec: Codec<AuthRole> = /* @__PURE__ */ defineCodec("authpb.Role", createAuthRole, readAuthRole, sizeOfAuthRole, writeAuthRole);

@@ -1,7 +1,7 @@
 /** Generated from proto/etcdserver.proto by `npm run generate -w @etcd-ts/proto`: change that, not this. */
 
 import { allocateBytes, assert } from "@etcd-ts/base";
-import type { Codec } from "../codec.ts";
+import { type Codec, defineCodec } from "../codec.ts";
 import { openReader, type Reader } from "../wire/reader.ts";
 import { sizeOfBigVarint, sizeOfString, sizeOfVarint, writeBigVarint, writeString, writeVarint } from "../wire/writer.ts";
 
@@ -194,14 +194,7 @@ export function encodeV2Request(message: V2Request): Uint8Array {
   return buf;
 }
 
-export const V2RequestCodec: Codec<V2Request> = {
-  typeName: "etcdserverpb.Request",
-  create: createV2Request,
-  decode: decodeV2Request,
-  sizeOf: sizeOfV2Request,
-  write: writeV2Request,
-  encode: encodeV2Request,
-};
+export const V2RequestCodec: Codec<V2Request> = /* @__PURE__ */ defineCodec("etcdserverpb.Request", createV2Request, readV2Request, sizeOfV2Request, writeV2Request);
 
 export interface WalMetadata {
   nodeId: bigint;
@@ -260,11 +253,4 @@ export function encodeWalMetadata(message: WalMetadata): Uint8Array {
   return buf;
 }
 
-export const WalMetadataCodec: Codec<WalMetadata> = {
-  typeName: "etcdserverpb.Metadata",
-  create: createWalMetadata,
-  decode: decodeWalMetadata,
-  sizeOf: sizeOfWalMetadata,
-  write: writeWalMetadata,
-  encode: encodeWalMetadata,
-};
+export const WalMetadataCodec: Codec<WalMetadata> = /* @__PURE__ */ defineCodec("etcdserverpb.Metadata", createWalMetadata, readWalMetadata, sizeOfWalMetadata, writeWalMetadata);

@@ -1,7 +1,7 @@
 /** Generated from proto/health.proto by `npm run generate -w @etcd-ts/proto`: change that, not this. */
 
 import { allocateBytes, assert } from "@etcd-ts/base";
-import type { Codec } from "../codec.ts";
+import { type Codec, defineCodec } from "../codec.ts";
 import { openReader, type Reader } from "../wire/reader.ts";
 import { sizeOfLengthAnd, sizeOfString, sizeOfVarint, writeString, writeVarint } from "../wire/writer.ts";
 
@@ -69,14 +69,7 @@ export function encodeHealthCheckRequest(message: HealthCheckRequest): Uint8Arra
   return buf;
 }
 
-export const HealthCheckRequestCodec: Codec<HealthCheckRequest> = {
-  typeName: "grpc.health.v1.HealthCheckRequest",
-  create: createHealthCheckRequest,
-  decode: decodeHealthCheckRequest,
-  sizeOf: sizeOfHealthCheckRequest,
-  write: writeHealthCheckRequest,
-  encode: encodeHealthCheckRequest,
-};
+export const HealthCheckRequestCodec: Codec<HealthCheckRequest> = /* @__PURE__ */ defineCodec("grpc.health.v1.HealthCheckRequest", createHealthCheckRequest, readHealthCheckRequest, sizeOfHealthCheckRequest, writeHealthCheckRequest);
 
 export interface HealthCheckResponse {
   status: ServingStatus;
@@ -131,14 +124,7 @@ export function encodeHealthCheckResponse(message: HealthCheckResponse): Uint8Ar
   return buf;
 }
 
-export const HealthCheckResponseCodec: Codec<HealthCheckResponse> = {
-  typeName: "grpc.health.v1.HealthCheckResponse",
-  create: createHealthCheckResponse,
-  decode: decodeHealthCheckResponse,
-  sizeOf: sizeOfHealthCheckResponse,
-  write: writeHealthCheckResponse,
-  encode: encodeHealthCheckResponse,
-};
+export const HealthCheckResponseCodec: Codec<HealthCheckResponse> = /* @__PURE__ */ defineCodec("grpc.health.v1.HealthCheckResponse", createHealthCheckResponse, readHealthCheckResponse, sizeOfHealthCheckResponse, writeHealthCheckResponse);
 
 export interface HealthListRequest {
 
@@ -179,14 +165,7 @@ export function encodeHealthListRequest(message: HealthListRequest): Uint8Array 
   return buf;
 }
 
-export const HealthListRequestCodec: Codec<HealthListRequest> = {
-  typeName: "grpc.health.v1.HealthListRequest",
-  create: createHealthListRequest,
-  decode: decodeHealthListRequest,
-  sizeOf: sizeOfHealthListRequest,
-  write: writeHealthListRequest,
-  encode: encodeHealthListRequest,
-};
+export const HealthListRequestCodec: Codec<HealthListRequest> = /* @__PURE__ */ defineCodec("grpc.health.v1.HealthListRequest", createHealthListRequest, readHealthListRequest, sizeOfHealthListRequest, writeHealthListRequest);
 
 export interface HealthListResponse {
   statuses: HealthListEntry[];
@@ -242,14 +221,7 @@ export function encodeHealthListResponse(message: HealthListResponse): Uint8Arra
   return buf;
 }
 
-export const HealthListResponseCodec: Codec<HealthListResponse> = {
-  typeName: "grpc.health.v1.HealthListResponse",
-  create: createHealthListResponse,
-  decode: decodeHealthListResponse,
-  sizeOf: sizeOfHealthListResponse,
-  write: writeHealthListResponse,
-  encode: encodeHealthListResponse,
-};
+export const HealthListResponseCodec: Codec<HealthListResponse> = /* @__PURE__ */ defineCodec("grpc.health.v1.HealthListResponse", createHealthListResponse, readHealthListResponse, sizeOfHealthListResponse, writeHealthListResponse);
 
 /** One entry of a map from service name to status, as a map travels. */
 export interface HealthListEntry {
@@ -318,11 +290,4 @@ export function encodeHealthListEntry(message: HealthListEntry): Uint8Array {
   return buf;
 }
 
-export const HealthListEntryCodec: Codec<HealthListEntry> = {
-  typeName: "grpc.health.v1.HealthListResponse.StatusesEntry",
-  create: createHealthListEntry,
-  decode: decodeHealthListEntry,
-  sizeOf: sizeOfHealthListEntry,
-  write: writeHealthListEntry,
-  encode: encodeHealthListEntry,
-};
+export const HealthListEntryCodec: Codec<HealthListEntry> = /* @__PURE__ */ defineCodec("grpc.health.v1.HealthListResponse.StatusesEntry", createHealthListEntry, readHealthListEntry, sizeOfHealthListEntry, writeHealthListEntry);

@@ -1,7 +1,7 @@
 /** Generated from proto/kv.proto by `npm run generate -w @etcd-ts/proto`: change that, not this. */
 
 import { allocateBytes, assert, EMPTY_BYTES } from "@etcd-ts/base";
-import type { Codec } from "../codec.ts";
+import { type Codec, defineCodec } from "../codec.ts";
 import { openReader, type Reader } from "../wire/reader.ts";
 import { sizeOfBigVarint, sizeOfBytes, sizeOfVarint, writeBigVarint, writeBytes, writeVarint } from "../wire/writer.ts";
 
@@ -130,14 +130,7 @@ export function encodeKeyValue(message: KeyValue): Uint8Array {
   return buf;
 }
 
-export const KeyValueCodec: Codec<KeyValue> = {
-  typeName: "mvccpb.KeyValue",
-  create: createKeyValue,
-  decode: decodeKeyValue,
-  sizeOf: sizeOfKeyValue,
-  write: writeKeyValue,
-  encode: encodeKeyValue,
-};
+export const KeyValueCodec: Codec<KeyValue> = /* @__PURE__ */ defineCodec("mvccpb.KeyValue", createKeyValue, readKeyValue, sizeOfKeyValue, writeKeyValue);
 
 /**
  * A put event carries the new key-value; kv.version == 1 (or create_revision == mod_revision) marks a creation. A
@@ -222,11 +215,4 @@ export function encodeEvent(message: Event): Uint8Array {
   return buf;
 }
 
-export const EventCodec: Codec<Event> = {
-  typeName: "mvccpb.Event",
-  create: createEvent,
-  decode: decodeEvent,
-  sizeOf: sizeOfEvent,
-  write: writeEvent,
-  encode: encodeEvent,
-};
+export const EventCodec: Codec<Event> = /* @__PURE__ */ defineCodec("mvccpb.Event", createEvent, readEvent, sizeOfEvent, writeEvent);

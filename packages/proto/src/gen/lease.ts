@@ -1,7 +1,7 @@
 /** Generated from proto/lease.proto by `npm run generate -w @etcd-ts/proto`: change that, not this. */
 
 import { allocateBytes, assert } from "@etcd-ts/base";
-import type { Codec } from "../codec.ts";
+import { type Codec, defineCodec } from "../codec.ts";
 import { openReader, type Reader } from "../wire/reader.ts";
 import { sizeOfBigVarint, sizeOfLengthAnd, sizeOfVarint, writeBigVarint, writeVarint } from "../wire/writer.ts";
 import { type LeaseTimeToLiveRequest, type LeaseTimeToLiveResponse, createLeaseTimeToLiveRequest, readLeaseTimeToLiveRequest, sizeOfLeaseTimeToLiveRequest, writeLeaseTimeToLiveRequest, createLeaseTimeToLiveResponse, readLeaseTimeToLiveResponse, sizeOfLeaseTimeToLiveResponse, writeLeaseTimeToLiveResponse } from "./rpc.ts";
@@ -84,14 +84,7 @@ export function encodeLeaseRecord(message: LeaseRecord): Uint8Array {
   return buf;
 }
 
-export const LeaseRecordCodec: Codec<LeaseRecord> = {
-  typeName: "leasepb.Lease",
-  create: createLeaseRecord,
-  decode: decodeLeaseRecord,
-  sizeOf: sizeOfLeaseRecord,
-  write: writeLeaseRecord,
-  encode: encodeLeaseRecord,
-};
+export const LeaseRecordCodec: Codec<LeaseRecord> = /* @__PURE__ */ defineCodec("leasepb.Lease", createLeaseRecord, readLeaseRecord, sizeOfLeaseRecord, writeLeaseRecord);
 
 export interface LeaseInternalRequest {
   leaseTimeToLiveRequest: LeaseTimeToLiveRequest | undefined;
@@ -147,14 +140,7 @@ export function encodeLeaseInternalRequest(message: LeaseInternalRequest): Uint8
   return buf;
 }
 
-export const LeaseInternalRequestCodec: Codec<LeaseInternalRequest> = {
-  typeName: "leasepb.LeaseInternalRequest",
-  create: createLeaseInternalRequest,
-  decode: decodeLeaseInternalRequest,
-  sizeOf: sizeOfLeaseInternalRequest,
-  write: writeLeaseInternalRequest,
-  encode: encodeLeaseInternalRequest,
-};
+export const LeaseInternalRequestCodec: Codec<LeaseInternalRequest> = /* @__PURE__ */ defineCodec("leasepb.LeaseInternalRequest", createLeaseInternalRequest, readLeaseInternalRequest, sizeOfLeaseInternalRequest, writeLeaseInternalRequest);
 
 export interface LeaseInternalResponse {
   leaseTimeToLiveResponse: LeaseTimeToLiveResponse | undefined;
@@ -210,11 +196,4 @@ export function encodeLeaseInternalResponse(message: LeaseInternalResponse): Uin
   return buf;
 }
 
-export const LeaseInternalResponseCodec: Codec<LeaseInternalResponse> = {
-  typeName: "leasepb.LeaseInternalResponse",
-  create: createLeaseInternalResponse,
-  decode: decodeLeaseInternalResponse,
-  sizeOf: sizeOfLeaseInternalResponse,
-  write: writeLeaseInternalResponse,
-  encode: encodeLeaseInternalResponse,
-};
+export const LeaseInternalResponseCodec: Codec<LeaseInternalResponse> = /* @__PURE__ */ defineCodec("leasepb.LeaseInternalResponse", createLeaseInternalResponse, readLeaseInternalResponse, sizeOfLeaseInternalResponse, writeLeaseInternalResponse);

@@ -1,7 +1,7 @@
 /** Generated from proto/membership.proto by `npm run generate -w @etcd-ts/proto`: change that, not this. */
 
 import { allocateBytes, assert } from "@etcd-ts/base";
-import type { Codec } from "../codec.ts";
+import { type Codec, defineCodec } from "../codec.ts";
 import { openReader, type Reader } from "../wire/reader.ts";
 import { sizeOfBigVarint, sizeOfLengthAnd, sizeOfString, writeBigVarint, writeString, writeVarint } from "../wire/writer.ts";
 
@@ -70,14 +70,7 @@ export function encodeMembershipRaftAttributes(message: MembershipRaftAttributes
   return buf;
 }
 
-export const MembershipRaftAttributesCodec: Codec<MembershipRaftAttributes> = {
-  typeName: "membershippb.RaftAttributes",
-  create: createMembershipRaftAttributes,
-  decode: decodeMembershipRaftAttributes,
-  sizeOf: sizeOfMembershipRaftAttributes,
-  write: writeMembershipRaftAttributes,
-  encode: encodeMembershipRaftAttributes,
-};
+export const MembershipRaftAttributesCodec: Codec<MembershipRaftAttributes> = /* @__PURE__ */ defineCodec("membershippb.RaftAttributes", createMembershipRaftAttributes, readMembershipRaftAttributes, sizeOfMembershipRaftAttributes, writeMembershipRaftAttributes);
 
 export interface MembershipAttributes {
   name: string;
@@ -144,14 +137,7 @@ export function encodeMembershipAttributes(message: MembershipAttributes): Uint8
   return buf;
 }
 
-export const MembershipAttributesCodec: Codec<MembershipAttributes> = {
-  typeName: "membershippb.Attributes",
-  create: createMembershipAttributes,
-  decode: decodeMembershipAttributes,
-  sizeOf: sizeOfMembershipAttributes,
-  write: writeMembershipAttributes,
-  encode: encodeMembershipAttributes,
-};
+export const MembershipAttributesCodec: Codec<MembershipAttributes> = /* @__PURE__ */ defineCodec("membershippb.Attributes", createMembershipAttributes, readMembershipAttributes, sizeOfMembershipAttributes, writeMembershipAttributes);
 
 export interface MembershipMember {
   id: bigint;
@@ -232,14 +218,7 @@ export function encodeMembershipMember(message: MembershipMember): Uint8Array {
   return buf;
 }
 
-export const MembershipMemberCodec: Codec<MembershipMember> = {
-  typeName: "membershippb.Member",
-  create: createMembershipMember,
-  decode: decodeMembershipMember,
-  sizeOf: sizeOfMembershipMember,
-  write: writeMembershipMember,
-  encode: encodeMembershipMember,
-};
+export const MembershipMemberCodec: Codec<MembershipMember> = /* @__PURE__ */ defineCodec("membershippb.Member", createMembershipMember, readMembershipMember, sizeOfMembershipMember, writeMembershipMember);
 
 export interface ClusterVersionSetRequest {
   ver: string;
@@ -294,14 +273,7 @@ export function encodeClusterVersionSetRequest(message: ClusterVersionSetRequest
   return buf;
 }
 
-export const ClusterVersionSetRequestCodec: Codec<ClusterVersionSetRequest> = {
-  typeName: "membershippb.ClusterVersionSetRequest",
-  create: createClusterVersionSetRequest,
-  decode: decodeClusterVersionSetRequest,
-  sizeOf: sizeOfClusterVersionSetRequest,
-  write: writeClusterVersionSetRequest,
-  encode: encodeClusterVersionSetRequest,
-};
+export const ClusterVersionSetRequestCodec: Codec<ClusterVersionSetRequest> = /* @__PURE__ */ defineCodec("membershippb.ClusterVersionSetRequest", createClusterVersionSetRequest, readClusterVersionSetRequest, sizeOfClusterVersionSetRequest, writeClusterVersionSetRequest);
 
 export interface ClusterMemberAttrSetRequest {
   memberId: bigint;
@@ -369,14 +341,7 @@ export function encodeClusterMemberAttrSetRequest(message: ClusterMemberAttrSetR
   return buf;
 }
 
-export const ClusterMemberAttrSetRequestCodec: Codec<ClusterMemberAttrSetRequest> = {
-  typeName: "membershippb.ClusterMemberAttrSetRequest",
-  create: createClusterMemberAttrSetRequest,
-  decode: decodeClusterMemberAttrSetRequest,
-  sizeOf: sizeOfClusterMemberAttrSetRequest,
-  write: writeClusterMemberAttrSetRequest,
-  encode: encodeClusterMemberAttrSetRequest,
-};
+export const ClusterMemberAttrSetRequestCodec: Codec<ClusterMemberAttrSetRequest> = /* @__PURE__ */ defineCodec("membershippb.ClusterMemberAttrSetRequest", createClusterMemberAttrSetRequest, readClusterMemberAttrSetRequest, sizeOfClusterMemberAttrSetRequest, writeClusterMemberAttrSetRequest);
 
 export interface DowngradeInfoSetRequest {
   enabled: boolean;
@@ -443,11 +408,4 @@ export function encodeDowngradeInfoSetRequest(message: DowngradeInfoSetRequest):
   return buf;
 }
 
-export const DowngradeInfoSetRequestCodec: Codec<DowngradeInfoSetRequest> = {
-  typeName: "membershippb.DowngradeInfoSetRequest",
-  create: createDowngradeInfoSetRequest,
-  decode: decodeDowngradeInfoSetRequest,
-  sizeOf: sizeOfDowngradeInfoSetRequest,
-  write: writeDowngradeInfoSetRequest,
-  encode: encodeDowngradeInfoSetRequest,
-};
+export const DowngradeInfoSetRequestCodec: Codec<DowngradeInfoSetRequest> = /* @__PURE__ */ defineCodec("membershippb.DowngradeInfoSetRequest", createDowngradeInfoSetRequest, readDowngradeInfoSetRequest, sizeOfDowngradeInfoSetRequest, writeDowngradeInfoSetRequest);

@@ -1,7 +1,7 @@
 /** Generated from proto/raft_internal.proto by `npm run generate -w @etcd-ts/proto`: change that, not this. */
 
 import { allocateBytes, assert } from "@etcd-ts/base";
-import type { Codec } from "../codec.ts";
+import { type Codec, defineCodec } from "../codec.ts";
 import { openReader, type Reader } from "../wire/reader.ts";
 import { sizeOfBigVarint, sizeOfString, sizeOfVarint, writeBigVarint, writeString, writeVarint } from "../wire/writer.ts";
 
@@ -84,14 +84,7 @@ export function encodeRequestHeader(message: RequestHeader): Uint8Array {
   return buf;
 }
 
-export const RequestHeaderCodec: Codec<RequestHeader> = {
-  typeName: "etcdserverpb.RequestHeader",
-  create: createRequestHeader,
-  decode: decodeRequestHeader,
-  sizeOf: sizeOfRequestHeader,
-  write: writeRequestHeader,
-  encode: encodeRequestHeader,
-};
+export const RequestHeaderCodec: Codec<RequestHeader> = /* @__PURE__ */ defineCodec("etcdserverpb.RequestHeader", createRequestHeader, readRequestHeader, sizeOfRequestHeader, writeRequestHeader);
 
 export interface EmptyResponse {
 
@@ -132,14 +125,7 @@ export function encodeEmptyResponse(message: EmptyResponse): Uint8Array {
   return buf;
 }
 
-export const EmptyResponseCodec: Codec<EmptyResponse> = {
-  typeName: "etcdserverpb.EmptyResponse",
-  create: createEmptyResponse,
-  decode: decodeEmptyResponse,
-  sizeOf: sizeOfEmptyResponse,
-  write: writeEmptyResponse,
-  encode: encodeEmptyResponse,
-};
+export const EmptyResponseCodec: Codec<EmptyResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.EmptyResponse", createEmptyResponse, readEmptyResponse, sizeOfEmptyResponse, writeEmptyResponse);
 
 export interface InternalAuthenticateRequest {
   name: string;
@@ -220,11 +206,4 @@ export function encodeInternalAuthenticateRequest(message: InternalAuthenticateR
   return buf;
 }
 
-export const InternalAuthenticateRequestCodec: Codec<InternalAuthenticateRequest> = {
-  typeName: "etcdserverpb.InternalAuthenticateRequest",
-  create: createInternalAuthenticateRequest,
-  decode: decodeInternalAuthenticateRequest,
-  sizeOf: sizeOfInternalAuthenticateRequest,
-  write: writeInternalAuthenticateRequest,
-  encode: encodeInternalAuthenticateRequest,
-};
+export const InternalAuthenticateRequestCodec: Codec<InternalAuthenticateRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.InternalAuthenticateRequest", createInternalAuthenticateRequest, readInternalAuthenticateRequest, sizeOfInternalAuthenticateRequest, writeInternalAuthenticateRequest);

@@ -1,7 +1,7 @@
 /** Generated from proto/rpc.proto by `npm run generate -w @etcd-ts/proto`: change that, not this. */
 
 import { allocateBytes, assert, EMPTY_BYTES } from "@etcd-ts/base";
-import type { Codec } from "../codec.ts";
+import { type Codec, defineCodec } from "../codec.ts";
 import { openReader, type Reader, setCase } from "../wire/reader.ts";
 import { sizeOfBigVarint, sizeOfBytes, sizeOfLengthAnd, sizeOfPacked, sizeOfString, sizeOfVarint, writeBigVarint, writeBytes, writeLengthBefore, writePacked, writeString, writeVarint } from "../wire/writer.ts";
 import { type UserAddOptions, type Permission, createUserAddOptions, readUserAddOptions, sizeOfUserAddOptions, writeUserAddOptions, createPermission, readPermission, sizeOfPermission, writePermission } from "./auth.ts";
@@ -176,14 +176,7 @@ export function encodeResponseHeader(message: ResponseHeader): Uint8Array {
   return buf;
 }
 
-export const ResponseHeaderCodec: Codec<ResponseHeader> = {
-  typeName: "etcdserverpb.ResponseHeader",
-  create: createResponseHeader,
-  decode: decodeResponseHeader,
-  sizeOf: sizeOfResponseHeader,
-  write: writeResponseHeader,
-  encode: encodeResponseHeader,
-};
+export const ResponseHeaderCodec: Codec<ResponseHeader> = /* @__PURE__ */ defineCodec("etcdserverpb.ResponseHeader", createResponseHeader, readResponseHeader, sizeOfResponseHeader, writeResponseHeader);
 
 export interface RangeRequest {
   /** First key; empty is an error. */
@@ -393,14 +386,7 @@ export function encodeRangeRequest(message: RangeRequest): Uint8Array {
   return buf;
 }
 
-export const RangeRequestCodec: Codec<RangeRequest> = {
-  typeName: "etcdserverpb.RangeRequest",
-  create: createRangeRequest,
-  decode: decodeRangeRequest,
-  sizeOf: sizeOfRangeRequest,
-  write: writeRangeRequest,
-  encode: encodeRangeRequest,
-};
+export const RangeRequestCodec: Codec<RangeRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.RangeRequest", createRangeRequest, readRangeRequest, sizeOfRangeRequest, writeRangeRequest);
 
 export interface RangeResponse {
   header: ResponseHeader | undefined;
@@ -495,14 +481,7 @@ export function encodeRangeResponse(message: RangeResponse): Uint8Array {
   return buf;
 }
 
-export const RangeResponseCodec: Codec<RangeResponse> = {
-  typeName: "etcdserverpb.RangeResponse",
-  create: createRangeResponse,
-  decode: decodeRangeResponse,
-  sizeOf: sizeOfRangeResponse,
-  write: writeRangeResponse,
-  encode: encodeRangeResponse,
-};
+export const RangeResponseCodec: Codec<RangeResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.RangeResponse", createRangeResponse, readRangeResponse, sizeOfRangeResponse, writeRangeResponse);
 
 export interface PutRequest {
   /** Empty is an error. */
@@ -622,14 +601,7 @@ export function encodePutRequest(message: PutRequest): Uint8Array {
   return buf;
 }
 
-export const PutRequestCodec: Codec<PutRequest> = {
-  typeName: "etcdserverpb.PutRequest",
-  create: createPutRequest,
-  decode: decodePutRequest,
-  sizeOf: sizeOfPutRequest,
-  write: writePutRequest,
-  encode: encodePutRequest,
-};
+export const PutRequestCodec: Codec<PutRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.PutRequest", createPutRequest, readPutRequest, sizeOfPutRequest, writePutRequest);
 
 export interface PutResponse {
   header: ResponseHeader | undefined;
@@ -698,14 +670,7 @@ export function encodePutResponse(message: PutResponse): Uint8Array {
   return buf;
 }
 
-export const PutResponseCodec: Codec<PutResponse> = {
-  typeName: "etcdserverpb.PutResponse",
-  create: createPutResponse,
-  decode: decodePutResponse,
-  sizeOf: sizeOfPutResponse,
-  write: writePutResponse,
-  encode: encodePutResponse,
-};
+export const PutResponseCodec: Codec<PutResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.PutResponse", createPutResponse, readPutResponse, sizeOfPutResponse, writePutResponse);
 
 export interface DeleteRangeRequest {
   key: Uint8Array;
@@ -785,14 +750,7 @@ export function encodeDeleteRangeRequest(message: DeleteRangeRequest): Uint8Arra
   return buf;
 }
 
-export const DeleteRangeRequestCodec: Codec<DeleteRangeRequest> = {
-  typeName: "etcdserverpb.DeleteRangeRequest",
-  create: createDeleteRangeRequest,
-  decode: decodeDeleteRangeRequest,
-  sizeOf: sizeOfDeleteRangeRequest,
-  write: writeDeleteRangeRequest,
-  encode: encodeDeleteRangeRequest,
-};
+export const DeleteRangeRequestCodec: Codec<DeleteRangeRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.DeleteRangeRequest", createDeleteRangeRequest, readDeleteRangeRequest, sizeOfDeleteRangeRequest, writeDeleteRangeRequest);
 
 export interface DeleteRangeResponse {
   header: ResponseHeader | undefined;
@@ -874,14 +832,7 @@ export function encodeDeleteRangeResponse(message: DeleteRangeResponse): Uint8Ar
   return buf;
 }
 
-export const DeleteRangeResponseCodec: Codec<DeleteRangeResponse> = {
-  typeName: "etcdserverpb.DeleteRangeResponse",
-  create: createDeleteRangeResponse,
-  decode: decodeDeleteRangeResponse,
-  sizeOf: sizeOfDeleteRangeResponse,
-  write: writeDeleteRangeResponse,
-  encode: encodeDeleteRangeResponse,
-};
+export const DeleteRangeResponseCodec: Codec<DeleteRangeResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.DeleteRangeResponse", createDeleteRangeResponse, readDeleteRangeResponse, sizeOfDeleteRangeResponse, writeDeleteRangeResponse);
 
 export type RequestOp =
   | { case: "requestRange"; value: RangeRequest }
@@ -982,14 +933,7 @@ export function encodeRequestOp(message: RequestOp): Uint8Array {
   return buf;
 }
 
-export const RequestOpCodec: Codec<RequestOp> = {
-  typeName: "etcdserverpb.RequestOp",
-  create: createRequestOp,
-  decode: decodeRequestOp,
-  sizeOf: sizeOfRequestOp,
-  write: writeRequestOp,
-  encode: encodeRequestOp,
-};
+export const RequestOpCodec: Codec<RequestOp> = /* @__PURE__ */ defineCodec("etcdserverpb.RequestOp", createRequestOp, readRequestOp, sizeOfRequestOp, writeRequestOp);
 
 export type ResponseOp =
   | { case: "responseRange"; value: RangeResponse }
@@ -1091,14 +1035,7 @@ export function encodeResponseOp(message: ResponseOp): Uint8Array {
   return buf;
 }
 
-export const ResponseOpCodec: Codec<ResponseOp> = {
-  typeName: "etcdserverpb.ResponseOp",
-  create: createResponseOp,
-  decode: decodeResponseOp,
-  sizeOf: sizeOfResponseOp,
-  write: writeResponseOp,
-  encode: encodeResponseOp,
-};
+export const ResponseOpCodec: Codec<ResponseOp> = /* @__PURE__ */ defineCodec("etcdserverpb.ResponseOp", createResponseOp, readResponseOp, sizeOfResponseOp, writeResponseOp);
 
 /** range_end is deliberately numbered 64, leaving 9..63 for further targets. */
 export interface Compare {
@@ -1266,14 +1203,7 @@ export function encodeCompare(message: Compare): Uint8Array {
   return buf;
 }
 
-export const CompareCodec: Codec<Compare> = {
-  typeName: "etcdserverpb.Compare",
-  create: createCompare,
-  decode: decodeCompare,
-  sizeOf: sizeOfCompare,
-  write: writeCompare,
-  encode: encodeCompare,
-};
+export const CompareCodec: Codec<Compare> = /* @__PURE__ */ defineCodec("etcdserverpb.Compare", createCompare, readCompare, sizeOfCompare, writeCompare);
 
 function clearCompareOneof(message: Compare): void {
   message.version = 0;
@@ -1364,14 +1294,7 @@ export function encodeTxnRequest(message: TxnRequest): Uint8Array {
   return buf;
 }
 
-export const TxnRequestCodec: Codec<TxnRequest> = {
-  typeName: "etcdserverpb.TxnRequest",
-  create: createTxnRequest,
-  decode: decodeTxnRequest,
-  sizeOf: sizeOfTxnRequest,
-  write: writeTxnRequest,
-  encode: encodeTxnRequest,
-};
+export const TxnRequestCodec: Codec<TxnRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.TxnRequest", createTxnRequest, readTxnRequest, sizeOfTxnRequest, writeTxnRequest);
 
 export interface TxnResponse {
   header: ResponseHeader | undefined;
@@ -1454,14 +1377,7 @@ export function encodeTxnResponse(message: TxnResponse): Uint8Array {
   return buf;
 }
 
-export const TxnResponseCodec: Codec<TxnResponse> = {
-  typeName: "etcdserverpb.TxnResponse",
-  create: createTxnResponse,
-  decode: decodeTxnResponse,
-  sizeOf: sizeOfTxnResponse,
-  write: writeTxnResponse,
-  encode: encodeTxnResponse,
-};
+export const TxnResponseCodec: Codec<TxnResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.TxnResponse", createTxnResponse, readTxnResponse, sizeOfTxnResponse, writeTxnResponse);
 
 export interface CompactionRequest {
   revision: number;
@@ -1529,14 +1445,7 @@ export function encodeCompactionRequest(message: CompactionRequest): Uint8Array 
   return buf;
 }
 
-export const CompactionRequestCodec: Codec<CompactionRequest> = {
-  typeName: "etcdserverpb.CompactionRequest",
-  create: createCompactionRequest,
-  decode: decodeCompactionRequest,
-  sizeOf: sizeOfCompactionRequest,
-  write: writeCompactionRequest,
-  encode: encodeCompactionRequest,
-};
+export const CompactionRequestCodec: Codec<CompactionRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.CompactionRequest", createCompactionRequest, readCompactionRequest, sizeOfCompactionRequest, writeCompactionRequest);
 
 export interface CompactionResponse {
   header: ResponseHeader | undefined;
@@ -1592,14 +1501,7 @@ export function encodeCompactionResponse(message: CompactionResponse): Uint8Arra
   return buf;
 }
 
-export const CompactionResponseCodec: Codec<CompactionResponse> = {
-  typeName: "etcdserverpb.CompactionResponse",
-  create: createCompactionResponse,
-  decode: decodeCompactionResponse,
-  sizeOf: sizeOfCompactionResponse,
-  write: writeCompactionResponse,
-  encode: encodeCompactionResponse,
-};
+export const CompactionResponseCodec: Codec<CompactionResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.CompactionResponse", createCompactionResponse, readCompactionResponse, sizeOfCompactionResponse, writeCompactionResponse);
 
 export interface HashRequest {
 
@@ -1640,14 +1542,7 @@ export function encodeHashRequest(message: HashRequest): Uint8Array {
   return buf;
 }
 
-export const HashRequestCodec: Codec<HashRequest> = {
-  typeName: "etcdserverpb.HashRequest",
-  create: createHashRequest,
-  decode: decodeHashRequest,
-  sizeOf: sizeOfHashRequest,
-  write: writeHashRequest,
-  encode: encodeHashRequest,
-};
+export const HashRequestCodec: Codec<HashRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.HashRequest", createHashRequest, readHashRequest, sizeOfHashRequest, writeHashRequest);
 
 export interface HashKVRequest {
   /** 0 = current. */
@@ -1703,14 +1598,7 @@ export function encodeHashKVRequest(message: HashKVRequest): Uint8Array {
   return buf;
 }
 
-export const HashKVRequestCodec: Codec<HashKVRequest> = {
-  typeName: "etcdserverpb.HashKVRequest",
-  create: createHashKVRequest,
-  decode: decodeHashKVRequest,
-  sizeOf: sizeOfHashKVRequest,
-  write: writeHashKVRequest,
-  encode: encodeHashKVRequest,
-};
+export const HashKVRequestCodec: Codec<HashKVRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.HashKVRequest", createHashKVRequest, readHashKVRequest, sizeOfHashKVRequest, writeHashKVRequest);
 
 export interface HashKVResponse {
   header: ResponseHeader | undefined;
@@ -1803,14 +1691,7 @@ export function encodeHashKVResponse(message: HashKVResponse): Uint8Array {
   return buf;
 }
 
-export const HashKVResponseCodec: Codec<HashKVResponse> = {
-  typeName: "etcdserverpb.HashKVResponse",
-  create: createHashKVResponse,
-  decode: decodeHashKVResponse,
-  sizeOf: sizeOfHashKVResponse,
-  write: writeHashKVResponse,
-  encode: encodeHashKVResponse,
-};
+export const HashKVResponseCodec: Codec<HashKVResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.HashKVResponse", createHashKVResponse, readHashKVResponse, sizeOfHashKVResponse, writeHashKVResponse);
 
 export interface HashResponse {
   header: ResponseHeader | undefined;
@@ -1879,14 +1760,7 @@ export function encodeHashResponse(message: HashResponse): Uint8Array {
   return buf;
 }
 
-export const HashResponseCodec: Codec<HashResponse> = {
-  typeName: "etcdserverpb.HashResponse",
-  create: createHashResponse,
-  decode: decodeHashResponse,
-  sizeOf: sizeOfHashResponse,
-  write: writeHashResponse,
-  encode: encodeHashResponse,
-};
+export const HashResponseCodec: Codec<HashResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.HashResponse", createHashResponse, readHashResponse, sizeOfHashResponse, writeHashResponse);
 
 export interface SnapshotRequest {
 
@@ -1927,14 +1801,7 @@ export function encodeSnapshotRequest(message: SnapshotRequest): Uint8Array {
   return buf;
 }
 
-export const SnapshotRequestCodec: Codec<SnapshotRequest> = {
-  typeName: "etcdserverpb.SnapshotRequest",
-  create: createSnapshotRequest,
-  decode: decodeSnapshotRequest,
-  sizeOf: sizeOfSnapshotRequest,
-  write: writeSnapshotRequest,
-  encode: encodeSnapshotRequest,
-};
+export const SnapshotRequestCodec: Codec<SnapshotRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.SnapshotRequest", createSnapshotRequest, readSnapshotRequest, sizeOfSnapshotRequest, writeSnapshotRequest);
 
 /** 3.4-3.7 servers leave header unset. */
 export interface SnapshotResponse {
@@ -2031,14 +1898,7 @@ export function encodeSnapshotResponse(message: SnapshotResponse): Uint8Array {
   return buf;
 }
 
-export const SnapshotResponseCodec: Codec<SnapshotResponse> = {
-  typeName: "etcdserverpb.SnapshotResponse",
-  create: createSnapshotResponse,
-  decode: decodeSnapshotResponse,
-  sizeOf: sizeOfSnapshotResponse,
-  write: writeSnapshotResponse,
-  encode: encodeSnapshotResponse,
-};
+export const SnapshotResponseCodec: Codec<SnapshotResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.SnapshotResponse", createSnapshotResponse, readSnapshotResponse, sizeOfSnapshotResponse, writeSnapshotResponse);
 
 export type WatchRequest =
   | { case: "createRequest"; value: WatchCreateRequest }
@@ -2126,14 +1986,7 @@ export function encodeWatchRequest(message: WatchRequest): Uint8Array {
   return buf;
 }
 
-export const WatchRequestCodec: Codec<WatchRequest> = {
-  typeName: "etcdserverpb.WatchRequest",
-  create: createWatchRequest,
-  decode: decodeWatchRequest,
-  sizeOf: sizeOfWatchRequest,
-  write: writeWatchRequest,
-  encode: encodeWatchRequest,
-};
+export const WatchRequestCodec: Codec<WatchRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.WatchRequest", createWatchRequest, readWatchRequest, sizeOfWatchRequest, writeWatchRequest);
 
 export interface WatchCreateRequest {
   /** Empty treated as a single 0x00 byte. */
@@ -2282,14 +2135,7 @@ export function encodeWatchCreateRequest(message: WatchCreateRequest): Uint8Arra
   return buf;
 }
 
-export const WatchCreateRequestCodec: Codec<WatchCreateRequest> = {
-  typeName: "etcdserverpb.WatchCreateRequest",
-  create: createWatchCreateRequest,
-  decode: decodeWatchCreateRequest,
-  sizeOf: sizeOfWatchCreateRequest,
-  write: writeWatchCreateRequest,
-  encode: encodeWatchCreateRequest,
-};
+export const WatchCreateRequestCodec: Codec<WatchCreateRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.WatchCreateRequest", createWatchCreateRequest, readWatchCreateRequest, sizeOfWatchCreateRequest, writeWatchCreateRequest);
 
 export interface WatchCancelRequest {
   watchId: bigint;
@@ -2344,14 +2190,7 @@ export function encodeWatchCancelRequest(message: WatchCancelRequest): Uint8Arra
   return buf;
 }
 
-export const WatchCancelRequestCodec: Codec<WatchCancelRequest> = {
-  typeName: "etcdserverpb.WatchCancelRequest",
-  create: createWatchCancelRequest,
-  decode: decodeWatchCancelRequest,
-  sizeOf: sizeOfWatchCancelRequest,
-  write: writeWatchCancelRequest,
-  encode: encodeWatchCancelRequest,
-};
+export const WatchCancelRequestCodec: Codec<WatchCancelRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.WatchCancelRequest", createWatchCancelRequest, readWatchCancelRequest, sizeOfWatchCancelRequest, writeWatchCancelRequest);
 
 export interface WatchProgressRequest {
 
@@ -2392,14 +2231,7 @@ export function encodeWatchProgressRequest(message: WatchProgressRequest): Uint8
   return buf;
 }
 
-export const WatchProgressRequestCodec: Codec<WatchProgressRequest> = {
-  typeName: "etcdserverpb.WatchProgressRequest",
-  create: createWatchProgressRequest,
-  decode: decodeWatchProgressRequest,
-  sizeOf: sizeOfWatchProgressRequest,
-  write: writeWatchProgressRequest,
-  encode: encodeWatchProgressRequest,
-};
+export const WatchProgressRequestCodec: Codec<WatchProgressRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.WatchProgressRequest", createWatchProgressRequest, readWatchProgressRequest, sizeOfWatchProgressRequest, writeWatchProgressRequest);
 
 /** Numbers 8-10 unused. */
 export interface WatchResponse {
@@ -2544,14 +2376,7 @@ export function encodeWatchResponse(message: WatchResponse): Uint8Array {
   return buf;
 }
 
-export const WatchResponseCodec: Codec<WatchResponse> = {
-  typeName: "etcdserverpb.WatchResponse",
-  create: createWatchResponse,
-  decode: decodeWatchResponse,
-  sizeOf: sizeOfWatchResponse,
-  write: writeWatchResponse,
-  encode: encodeWatchResponse,
-};
+export const WatchResponseCodec: Codec<WatchResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.WatchResponse", createWatchResponse, readWatchResponse, sizeOfWatchResponse, writeWatchResponse);
 
 export interface LeaseGrantRequest {
   /** Seconds. */
@@ -2620,14 +2445,7 @@ export function encodeLeaseGrantRequest(message: LeaseGrantRequest): Uint8Array 
   return buf;
 }
 
-export const LeaseGrantRequestCodec: Codec<LeaseGrantRequest> = {
-  typeName: "etcdserverpb.LeaseGrantRequest",
-  create: createLeaseGrantRequest,
-  decode: decodeLeaseGrantRequest,
-  sizeOf: sizeOfLeaseGrantRequest,
-  write: writeLeaseGrantRequest,
-  encode: encodeLeaseGrantRequest,
-};
+export const LeaseGrantRequestCodec: Codec<LeaseGrantRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.LeaseGrantRequest", createLeaseGrantRequest, readLeaseGrantRequest, sizeOfLeaseGrantRequest, writeLeaseGrantRequest);
 
 export interface LeaseGrantResponse {
   header: ResponseHeader | undefined;
@@ -2721,14 +2539,7 @@ export function encodeLeaseGrantResponse(message: LeaseGrantResponse): Uint8Arra
   return buf;
 }
 
-export const LeaseGrantResponseCodec: Codec<LeaseGrantResponse> = {
-  typeName: "etcdserverpb.LeaseGrantResponse",
-  create: createLeaseGrantResponse,
-  decode: decodeLeaseGrantResponse,
-  sizeOf: sizeOfLeaseGrantResponse,
-  write: writeLeaseGrantResponse,
-  encode: encodeLeaseGrantResponse,
-};
+export const LeaseGrantResponseCodec: Codec<LeaseGrantResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.LeaseGrantResponse", createLeaseGrantResponse, readLeaseGrantResponse, sizeOfLeaseGrantResponse, writeLeaseGrantResponse);
 
 export interface LeaseRevokeRequest {
   id: bigint;
@@ -2783,14 +2594,7 @@ export function encodeLeaseRevokeRequest(message: LeaseRevokeRequest): Uint8Arra
   return buf;
 }
 
-export const LeaseRevokeRequestCodec: Codec<LeaseRevokeRequest> = {
-  typeName: "etcdserverpb.LeaseRevokeRequest",
-  create: createLeaseRevokeRequest,
-  decode: decodeLeaseRevokeRequest,
-  sizeOf: sizeOfLeaseRevokeRequest,
-  write: writeLeaseRevokeRequest,
-  encode: encodeLeaseRevokeRequest,
-};
+export const LeaseRevokeRequestCodec: Codec<LeaseRevokeRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.LeaseRevokeRequest", createLeaseRevokeRequest, readLeaseRevokeRequest, sizeOfLeaseRevokeRequest, writeLeaseRevokeRequest);
 
 export interface LeaseRevokeResponse {
   header: ResponseHeader | undefined;
@@ -2846,14 +2650,7 @@ export function encodeLeaseRevokeResponse(message: LeaseRevokeResponse): Uint8Ar
   return buf;
 }
 
-export const LeaseRevokeResponseCodec: Codec<LeaseRevokeResponse> = {
-  typeName: "etcdserverpb.LeaseRevokeResponse",
-  create: createLeaseRevokeResponse,
-  decode: decodeLeaseRevokeResponse,
-  sizeOf: sizeOfLeaseRevokeResponse,
-  write: writeLeaseRevokeResponse,
-  encode: encodeLeaseRevokeResponse,
-};
+export const LeaseRevokeResponseCodec: Codec<LeaseRevokeResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.LeaseRevokeResponse", createLeaseRevokeResponse, readLeaseRevokeResponse, sizeOfLeaseRevokeResponse, writeLeaseRevokeResponse);
 
 /** Raft-internal only. */
 export interface LeaseCheckpoint {
@@ -2921,14 +2718,7 @@ export function encodeLeaseCheckpoint(message: LeaseCheckpoint): Uint8Array {
   return buf;
 }
 
-export const LeaseCheckpointCodec: Codec<LeaseCheckpoint> = {
-  typeName: "etcdserverpb.LeaseCheckpoint",
-  create: createLeaseCheckpoint,
-  decode: decodeLeaseCheckpoint,
-  sizeOf: sizeOfLeaseCheckpoint,
-  write: writeLeaseCheckpoint,
-  encode: encodeLeaseCheckpoint,
-};
+export const LeaseCheckpointCodec: Codec<LeaseCheckpoint> = /* @__PURE__ */ defineCodec("etcdserverpb.LeaseCheckpoint", createLeaseCheckpoint, readLeaseCheckpoint, sizeOfLeaseCheckpoint, writeLeaseCheckpoint);
 
 /** Raft-internal only. */
 export interface LeaseCheckpointRequest {
@@ -2985,14 +2775,7 @@ export function encodeLeaseCheckpointRequest(message: LeaseCheckpointRequest): U
   return buf;
 }
 
-export const LeaseCheckpointRequestCodec: Codec<LeaseCheckpointRequest> = {
-  typeName: "etcdserverpb.LeaseCheckpointRequest",
-  create: createLeaseCheckpointRequest,
-  decode: decodeLeaseCheckpointRequest,
-  sizeOf: sizeOfLeaseCheckpointRequest,
-  write: writeLeaseCheckpointRequest,
-  encode: encodeLeaseCheckpointRequest,
-};
+export const LeaseCheckpointRequestCodec: Codec<LeaseCheckpointRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.LeaseCheckpointRequest", createLeaseCheckpointRequest, readLeaseCheckpointRequest, sizeOfLeaseCheckpointRequest, writeLeaseCheckpointRequest);
 
 /** Raft-internal only. */
 export interface LeaseCheckpointResponse {
@@ -3049,14 +2832,7 @@ export function encodeLeaseCheckpointResponse(message: LeaseCheckpointResponse):
   return buf;
 }
 
-export const LeaseCheckpointResponseCodec: Codec<LeaseCheckpointResponse> = {
-  typeName: "etcdserverpb.LeaseCheckpointResponse",
-  create: createLeaseCheckpointResponse,
-  decode: decodeLeaseCheckpointResponse,
-  sizeOf: sizeOfLeaseCheckpointResponse,
-  write: writeLeaseCheckpointResponse,
-  encode: encodeLeaseCheckpointResponse,
-};
+export const LeaseCheckpointResponseCodec: Codec<LeaseCheckpointResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.LeaseCheckpointResponse", createLeaseCheckpointResponse, readLeaseCheckpointResponse, sizeOfLeaseCheckpointResponse, writeLeaseCheckpointResponse);
 
 export interface LeaseKeepAliveRequest {
   id: bigint;
@@ -3111,14 +2887,7 @@ export function encodeLeaseKeepAliveRequest(message: LeaseKeepAliveRequest): Uin
   return buf;
 }
 
-export const LeaseKeepAliveRequestCodec: Codec<LeaseKeepAliveRequest> = {
-  typeName: "etcdserverpb.LeaseKeepAliveRequest",
-  create: createLeaseKeepAliveRequest,
-  decode: decodeLeaseKeepAliveRequest,
-  sizeOf: sizeOfLeaseKeepAliveRequest,
-  write: writeLeaseKeepAliveRequest,
-  encode: encodeLeaseKeepAliveRequest,
-};
+export const LeaseKeepAliveRequestCodec: Codec<LeaseKeepAliveRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.LeaseKeepAliveRequest", createLeaseKeepAliveRequest, readLeaseKeepAliveRequest, sizeOfLeaseKeepAliveRequest, writeLeaseKeepAliveRequest);
 
 export interface LeaseKeepAliveResponse {
   header: ResponseHeader | undefined;
@@ -3200,14 +2969,7 @@ export function encodeLeaseKeepAliveResponse(message: LeaseKeepAliveResponse): U
   return buf;
 }
 
-export const LeaseKeepAliveResponseCodec: Codec<LeaseKeepAliveResponse> = {
-  typeName: "etcdserverpb.LeaseKeepAliveResponse",
-  create: createLeaseKeepAliveResponse,
-  decode: decodeLeaseKeepAliveResponse,
-  sizeOf: sizeOfLeaseKeepAliveResponse,
-  write: writeLeaseKeepAliveResponse,
-  encode: encodeLeaseKeepAliveResponse,
-};
+export const LeaseKeepAliveResponseCodec: Codec<LeaseKeepAliveResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.LeaseKeepAliveResponse", createLeaseKeepAliveResponse, readLeaseKeepAliveResponse, sizeOfLeaseKeepAliveResponse, writeLeaseKeepAliveResponse);
 
 export interface LeaseTimeToLiveRequest {
   id: bigint;
@@ -3275,14 +3037,7 @@ export function encodeLeaseTimeToLiveRequest(message: LeaseTimeToLiveRequest): U
   return buf;
 }
 
-export const LeaseTimeToLiveRequestCodec: Codec<LeaseTimeToLiveRequest> = {
-  typeName: "etcdserverpb.LeaseTimeToLiveRequest",
-  create: createLeaseTimeToLiveRequest,
-  decode: decodeLeaseTimeToLiveRequest,
-  sizeOf: sizeOfLeaseTimeToLiveRequest,
-  write: writeLeaseTimeToLiveRequest,
-  encode: encodeLeaseTimeToLiveRequest,
-};
+export const LeaseTimeToLiveRequestCodec: Codec<LeaseTimeToLiveRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.LeaseTimeToLiveRequest", createLeaseTimeToLiveRequest, readLeaseTimeToLiveRequest, sizeOfLeaseTimeToLiveRequest, writeLeaseTimeToLiveRequest);
 
 export interface LeaseTimeToLiveResponse {
   header: ResponseHeader | undefined;
@@ -3388,14 +3143,7 @@ export function encodeLeaseTimeToLiveResponse(message: LeaseTimeToLiveResponse):
   return buf;
 }
 
-export const LeaseTimeToLiveResponseCodec: Codec<LeaseTimeToLiveResponse> = {
-  typeName: "etcdserverpb.LeaseTimeToLiveResponse",
-  create: createLeaseTimeToLiveResponse,
-  decode: decodeLeaseTimeToLiveResponse,
-  sizeOf: sizeOfLeaseTimeToLiveResponse,
-  write: writeLeaseTimeToLiveResponse,
-  encode: encodeLeaseTimeToLiveResponse,
-};
+export const LeaseTimeToLiveResponseCodec: Codec<LeaseTimeToLiveResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.LeaseTimeToLiveResponse", createLeaseTimeToLiveResponse, readLeaseTimeToLiveResponse, sizeOfLeaseTimeToLiveResponse, writeLeaseTimeToLiveResponse);
 
 export interface LeaseLeasesRequest {
 
@@ -3436,14 +3184,7 @@ export function encodeLeaseLeasesRequest(message: LeaseLeasesRequest): Uint8Arra
   return buf;
 }
 
-export const LeaseLeasesRequestCodec: Codec<LeaseLeasesRequest> = {
-  typeName: "etcdserverpb.LeaseLeasesRequest",
-  create: createLeaseLeasesRequest,
-  decode: decodeLeaseLeasesRequest,
-  sizeOf: sizeOfLeaseLeasesRequest,
-  write: writeLeaseLeasesRequest,
-  encode: encodeLeaseLeasesRequest,
-};
+export const LeaseLeasesRequestCodec: Codec<LeaseLeasesRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.LeaseLeasesRequest", createLeaseLeasesRequest, readLeaseLeasesRequest, sizeOfLeaseLeasesRequest, writeLeaseLeasesRequest);
 
 export interface LeaseStatus {
   id: bigint;
@@ -3498,14 +3239,7 @@ export function encodeLeaseStatus(message: LeaseStatus): Uint8Array {
   return buf;
 }
 
-export const LeaseStatusCodec: Codec<LeaseStatus> = {
-  typeName: "etcdserverpb.LeaseStatus",
-  create: createLeaseStatus,
-  decode: decodeLeaseStatus,
-  sizeOf: sizeOfLeaseStatus,
-  write: writeLeaseStatus,
-  encode: encodeLeaseStatus,
-};
+export const LeaseStatusCodec: Codec<LeaseStatus> = /* @__PURE__ */ defineCodec("etcdserverpb.LeaseStatus", createLeaseStatus, readLeaseStatus, sizeOfLeaseStatus, writeLeaseStatus);
 
 export interface LeaseLeasesResponse {
   header: ResponseHeader | undefined;
@@ -3575,14 +3309,7 @@ export function encodeLeaseLeasesResponse(message: LeaseLeasesResponse): Uint8Ar
   return buf;
 }
 
-export const LeaseLeasesResponseCodec: Codec<LeaseLeasesResponse> = {
-  typeName: "etcdserverpb.LeaseLeasesResponse",
-  create: createLeaseLeasesResponse,
-  decode: decodeLeaseLeasesResponse,
-  sizeOf: sizeOfLeaseLeasesResponse,
-  write: writeLeaseLeasesResponse,
-  encode: encodeLeaseLeasesResponse,
-};
+export const LeaseLeasesResponseCodec: Codec<LeaseLeasesResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.LeaseLeasesResponse", createLeaseLeasesResponse, readLeaseLeasesResponse, sizeOfLeaseLeasesResponse, writeLeaseLeasesResponse);
 
 /** Name and client URLs are empty until the member has started once. */
 export interface Member {
@@ -3686,14 +3413,7 @@ export function encodeMember(message: Member): Uint8Array {
   return buf;
 }
 
-export const MemberCodec: Codec<Member> = {
-  typeName: "etcdserverpb.Member",
-  create: createMember,
-  decode: decodeMember,
-  sizeOf: sizeOfMember,
-  write: writeMember,
-  encode: encodeMember,
-};
+export const MemberCodec: Codec<Member> = /* @__PURE__ */ defineCodec("etcdserverpb.Member", createMember, readMember, sizeOfMember, writeMember);
 
 export interface MemberAddRequest {
   peerUrls: string[];
@@ -3760,14 +3480,7 @@ export function encodeMemberAddRequest(message: MemberAddRequest): Uint8Array {
   return buf;
 }
 
-export const MemberAddRequestCodec: Codec<MemberAddRequest> = {
-  typeName: "etcdserverpb.MemberAddRequest",
-  create: createMemberAddRequest,
-  decode: decodeMemberAddRequest,
-  sizeOf: sizeOfMemberAddRequest,
-  write: writeMemberAddRequest,
-  encode: encodeMemberAddRequest,
-};
+export const MemberAddRequestCodec: Codec<MemberAddRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.MemberAddRequest", createMemberAddRequest, readMemberAddRequest, sizeOfMemberAddRequest, writeMemberAddRequest);
 
 export interface MemberAddResponse {
   header: ResponseHeader | undefined;
@@ -3851,14 +3564,7 @@ export function encodeMemberAddResponse(message: MemberAddResponse): Uint8Array 
   return buf;
 }
 
-export const MemberAddResponseCodec: Codec<MemberAddResponse> = {
-  typeName: "etcdserverpb.MemberAddResponse",
-  create: createMemberAddResponse,
-  decode: decodeMemberAddResponse,
-  sizeOf: sizeOfMemberAddResponse,
-  write: writeMemberAddResponse,
-  encode: encodeMemberAddResponse,
-};
+export const MemberAddResponseCodec: Codec<MemberAddResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.MemberAddResponse", createMemberAddResponse, readMemberAddResponse, sizeOfMemberAddResponse, writeMemberAddResponse);
 
 export interface MemberRemoveRequest {
   id: bigint;
@@ -3913,14 +3619,7 @@ export function encodeMemberRemoveRequest(message: MemberRemoveRequest): Uint8Ar
   return buf;
 }
 
-export const MemberRemoveRequestCodec: Codec<MemberRemoveRequest> = {
-  typeName: "etcdserverpb.MemberRemoveRequest",
-  create: createMemberRemoveRequest,
-  decode: decodeMemberRemoveRequest,
-  sizeOf: sizeOfMemberRemoveRequest,
-  write: writeMemberRemoveRequest,
-  encode: encodeMemberRemoveRequest,
-};
+export const MemberRemoveRequestCodec: Codec<MemberRemoveRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.MemberRemoveRequest", createMemberRemoveRequest, readMemberRemoveRequest, sizeOfMemberRemoveRequest, writeMemberRemoveRequest);
 
 export interface MemberRemoveResponse {
   header: ResponseHeader | undefined;
@@ -3989,14 +3688,7 @@ export function encodeMemberRemoveResponse(message: MemberRemoveResponse): Uint8
   return buf;
 }
 
-export const MemberRemoveResponseCodec: Codec<MemberRemoveResponse> = {
-  typeName: "etcdserverpb.MemberRemoveResponse",
-  create: createMemberRemoveResponse,
-  decode: decodeMemberRemoveResponse,
-  sizeOf: sizeOfMemberRemoveResponse,
-  write: writeMemberRemoveResponse,
-  encode: encodeMemberRemoveResponse,
-};
+export const MemberRemoveResponseCodec: Codec<MemberRemoveResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.MemberRemoveResponse", createMemberRemoveResponse, readMemberRemoveResponse, sizeOfMemberRemoveResponse, writeMemberRemoveResponse);
 
 export interface MemberUpdateRequest {
   id: bigint;
@@ -4063,14 +3755,7 @@ export function encodeMemberUpdateRequest(message: MemberUpdateRequest): Uint8Ar
   return buf;
 }
 
-export const MemberUpdateRequestCodec: Codec<MemberUpdateRequest> = {
-  typeName: "etcdserverpb.MemberUpdateRequest",
-  create: createMemberUpdateRequest,
-  decode: decodeMemberUpdateRequest,
-  sizeOf: sizeOfMemberUpdateRequest,
-  write: writeMemberUpdateRequest,
-  encode: encodeMemberUpdateRequest,
-};
+export const MemberUpdateRequestCodec: Codec<MemberUpdateRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.MemberUpdateRequest", createMemberUpdateRequest, readMemberUpdateRequest, sizeOfMemberUpdateRequest, writeMemberUpdateRequest);
 
 export interface MemberUpdateResponse {
   header: ResponseHeader | undefined;
@@ -4139,14 +3824,7 @@ export function encodeMemberUpdateResponse(message: MemberUpdateResponse): Uint8
   return buf;
 }
 
-export const MemberUpdateResponseCodec: Codec<MemberUpdateResponse> = {
-  typeName: "etcdserverpb.MemberUpdateResponse",
-  create: createMemberUpdateResponse,
-  decode: decodeMemberUpdateResponse,
-  sizeOf: sizeOfMemberUpdateResponse,
-  write: writeMemberUpdateResponse,
-  encode: encodeMemberUpdateResponse,
-};
+export const MemberUpdateResponseCodec: Codec<MemberUpdateResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.MemberUpdateResponse", createMemberUpdateResponse, readMemberUpdateResponse, sizeOfMemberUpdateResponse, writeMemberUpdateResponse);
 
 export interface MemberListRequest {
   /** Do a read-index round first. */
@@ -4202,14 +3880,7 @@ export function encodeMemberListRequest(message: MemberListRequest): Uint8Array 
   return buf;
 }
 
-export const MemberListRequestCodec: Codec<MemberListRequest> = {
-  typeName: "etcdserverpb.MemberListRequest",
-  create: createMemberListRequest,
-  decode: decodeMemberListRequest,
-  sizeOf: sizeOfMemberListRequest,
-  write: writeMemberListRequest,
-  encode: encodeMemberListRequest,
-};
+export const MemberListRequestCodec: Codec<MemberListRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.MemberListRequest", createMemberListRequest, readMemberListRequest, sizeOfMemberListRequest, writeMemberListRequest);
 
 export interface MemberListResponse {
   header: ResponseHeader | undefined;
@@ -4279,14 +3950,7 @@ export function encodeMemberListResponse(message: MemberListResponse): Uint8Arra
   return buf;
 }
 
-export const MemberListResponseCodec: Codec<MemberListResponse> = {
-  typeName: "etcdserverpb.MemberListResponse",
-  create: createMemberListResponse,
-  decode: decodeMemberListResponse,
-  sizeOf: sizeOfMemberListResponse,
-  write: writeMemberListResponse,
-  encode: encodeMemberListResponse,
-};
+export const MemberListResponseCodec: Codec<MemberListResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.MemberListResponse", createMemberListResponse, readMemberListResponse, sizeOfMemberListResponse, writeMemberListResponse);
 
 export interface MemberPromoteRequest {
   id: bigint;
@@ -4341,14 +4005,7 @@ export function encodeMemberPromoteRequest(message: MemberPromoteRequest): Uint8
   return buf;
 }
 
-export const MemberPromoteRequestCodec: Codec<MemberPromoteRequest> = {
-  typeName: "etcdserverpb.MemberPromoteRequest",
-  create: createMemberPromoteRequest,
-  decode: decodeMemberPromoteRequest,
-  sizeOf: sizeOfMemberPromoteRequest,
-  write: writeMemberPromoteRequest,
-  encode: encodeMemberPromoteRequest,
-};
+export const MemberPromoteRequestCodec: Codec<MemberPromoteRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.MemberPromoteRequest", createMemberPromoteRequest, readMemberPromoteRequest, sizeOfMemberPromoteRequest, writeMemberPromoteRequest);
 
 export interface MemberPromoteResponse {
   header: ResponseHeader | undefined;
@@ -4417,14 +4074,7 @@ export function encodeMemberPromoteResponse(message: MemberPromoteResponse): Uin
   return buf;
 }
 
-export const MemberPromoteResponseCodec: Codec<MemberPromoteResponse> = {
-  typeName: "etcdserverpb.MemberPromoteResponse",
-  create: createMemberPromoteResponse,
-  decode: decodeMemberPromoteResponse,
-  sizeOf: sizeOfMemberPromoteResponse,
-  write: writeMemberPromoteResponse,
-  encode: encodeMemberPromoteResponse,
-};
+export const MemberPromoteResponseCodec: Codec<MemberPromoteResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.MemberPromoteResponse", createMemberPromoteResponse, readMemberPromoteResponse, sizeOfMemberPromoteResponse, writeMemberPromoteResponse);
 
 export interface DefragmentRequest {
 
@@ -4465,14 +4115,7 @@ export function encodeDefragmentRequest(message: DefragmentRequest): Uint8Array 
   return buf;
 }
 
-export const DefragmentRequestCodec: Codec<DefragmentRequest> = {
-  typeName: "etcdserverpb.DefragmentRequest",
-  create: createDefragmentRequest,
-  decode: decodeDefragmentRequest,
-  sizeOf: sizeOfDefragmentRequest,
-  write: writeDefragmentRequest,
-  encode: encodeDefragmentRequest,
-};
+export const DefragmentRequestCodec: Codec<DefragmentRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.DefragmentRequest", createDefragmentRequest, readDefragmentRequest, sizeOfDefragmentRequest, writeDefragmentRequest);
 
 /** The server leaves header unset. */
 export interface DefragmentResponse {
@@ -4529,14 +4172,7 @@ export function encodeDefragmentResponse(message: DefragmentResponse): Uint8Arra
   return buf;
 }
 
-export const DefragmentResponseCodec: Codec<DefragmentResponse> = {
-  typeName: "etcdserverpb.DefragmentResponse",
-  create: createDefragmentResponse,
-  decode: decodeDefragmentResponse,
-  sizeOf: sizeOfDefragmentResponse,
-  write: writeDefragmentResponse,
-  encode: encodeDefragmentResponse,
-};
+export const DefragmentResponseCodec: Codec<DefragmentResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.DefragmentResponse", createDefragmentResponse, readDefragmentResponse, sizeOfDefragmentResponse, writeDefragmentResponse);
 
 export interface MoveLeaderRequest {
   targetId: bigint;
@@ -4591,14 +4227,7 @@ export function encodeMoveLeaderRequest(message: MoveLeaderRequest): Uint8Array 
   return buf;
 }
 
-export const MoveLeaderRequestCodec: Codec<MoveLeaderRequest> = {
-  typeName: "etcdserverpb.MoveLeaderRequest",
-  create: createMoveLeaderRequest,
-  decode: decodeMoveLeaderRequest,
-  sizeOf: sizeOfMoveLeaderRequest,
-  write: writeMoveLeaderRequest,
-  encode: encodeMoveLeaderRequest,
-};
+export const MoveLeaderRequestCodec: Codec<MoveLeaderRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.MoveLeaderRequest", createMoveLeaderRequest, readMoveLeaderRequest, sizeOfMoveLeaderRequest, writeMoveLeaderRequest);
 
 /** The server leaves header unset. */
 export interface MoveLeaderResponse {
@@ -4655,14 +4284,7 @@ export function encodeMoveLeaderResponse(message: MoveLeaderResponse): Uint8Arra
   return buf;
 }
 
-export const MoveLeaderResponseCodec: Codec<MoveLeaderResponse> = {
-  typeName: "etcdserverpb.MoveLeaderResponse",
-  create: createMoveLeaderResponse,
-  decode: decodeMoveLeaderResponse,
-  sizeOf: sizeOfMoveLeaderResponse,
-  write: writeMoveLeaderResponse,
-  encode: encodeMoveLeaderResponse,
-};
+export const MoveLeaderResponseCodec: Codec<MoveLeaderResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.MoveLeaderResponse", createMoveLeaderResponse, readMoveLeaderResponse, sizeOfMoveLeaderResponse, writeMoveLeaderResponse);
 
 export interface AlarmRequest {
   action: AlarmAction;
@@ -4742,14 +4364,7 @@ export function encodeAlarmRequest(message: AlarmRequest): Uint8Array {
   return buf;
 }
 
-export const AlarmRequestCodec: Codec<AlarmRequest> = {
-  typeName: "etcdserverpb.AlarmRequest",
-  create: createAlarmRequest,
-  decode: decodeAlarmRequest,
-  sizeOf: sizeOfAlarmRequest,
-  write: writeAlarmRequest,
-  encode: encodeAlarmRequest,
-};
+export const AlarmRequestCodec: Codec<AlarmRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.AlarmRequest", createAlarmRequest, readAlarmRequest, sizeOfAlarmRequest, writeAlarmRequest);
 
 export interface AlarmMember {
   memberId: bigint;
@@ -4816,14 +4431,7 @@ export function encodeAlarmMember(message: AlarmMember): Uint8Array {
   return buf;
 }
 
-export const AlarmMemberCodec: Codec<AlarmMember> = {
-  typeName: "etcdserverpb.AlarmMember",
-  create: createAlarmMember,
-  decode: decodeAlarmMember,
-  sizeOf: sizeOfAlarmMember,
-  write: writeAlarmMember,
-  encode: encodeAlarmMember,
-};
+export const AlarmMemberCodec: Codec<AlarmMember> = /* @__PURE__ */ defineCodec("etcdserverpb.AlarmMember", createAlarmMember, readAlarmMember, sizeOfAlarmMember, writeAlarmMember);
 
 export interface AlarmResponse {
   header: ResponseHeader | undefined;
@@ -4892,14 +4500,7 @@ export function encodeAlarmResponse(message: AlarmResponse): Uint8Array {
   return buf;
 }
 
-export const AlarmResponseCodec: Codec<AlarmResponse> = {
-  typeName: "etcdserverpb.AlarmResponse",
-  create: createAlarmResponse,
-  decode: decodeAlarmResponse,
-  sizeOf: sizeOfAlarmResponse,
-  write: writeAlarmResponse,
-  encode: encodeAlarmResponse,
-};
+export const AlarmResponseCodec: Codec<AlarmResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.AlarmResponse", createAlarmResponse, readAlarmResponse, sizeOfAlarmResponse, writeAlarmResponse);
 
 export interface DowngradeRequest {
   action: DowngradeAction;
@@ -4967,14 +4568,7 @@ export function encodeDowngradeRequest(message: DowngradeRequest): Uint8Array {
   return buf;
 }
 
-export const DowngradeRequestCodec: Codec<DowngradeRequest> = {
-  typeName: "etcdserverpb.DowngradeRequest",
-  create: createDowngradeRequest,
-  decode: decodeDowngradeRequest,
-  sizeOf: sizeOfDowngradeRequest,
-  write: writeDowngradeRequest,
-  encode: encodeDowngradeRequest,
-};
+export const DowngradeRequestCodec: Codec<DowngradeRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.DowngradeRequest", createDowngradeRequest, readDowngradeRequest, sizeOfDowngradeRequest, writeDowngradeRequest);
 
 export interface DowngradeResponse {
   header: ResponseHeader | undefined;
@@ -5043,14 +4637,7 @@ export function encodeDowngradeResponse(message: DowngradeResponse): Uint8Array 
   return buf;
 }
 
-export const DowngradeResponseCodec: Codec<DowngradeResponse> = {
-  typeName: "etcdserverpb.DowngradeResponse",
-  create: createDowngradeResponse,
-  decode: decodeDowngradeResponse,
-  sizeOf: sizeOfDowngradeResponse,
-  write: writeDowngradeResponse,
-  encode: encodeDowngradeResponse,
-};
+export const DowngradeResponseCodec: Codec<DowngradeResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.DowngradeResponse", createDowngradeResponse, readDowngradeResponse, sizeOfDowngradeResponse, writeDowngradeResponse);
 
 /** Test hook; may appear in a WAL, never in a client RPC. */
 export interface DowngradeVersionTestRequest {
@@ -5106,14 +4693,7 @@ export function encodeDowngradeVersionTestRequest(message: DowngradeVersionTestR
   return buf;
 }
 
-export const DowngradeVersionTestRequestCodec: Codec<DowngradeVersionTestRequest> = {
-  typeName: "etcdserverpb.DowngradeVersionTestRequest",
-  create: createDowngradeVersionTestRequest,
-  decode: decodeDowngradeVersionTestRequest,
-  sizeOf: sizeOfDowngradeVersionTestRequest,
-  write: writeDowngradeVersionTestRequest,
-  encode: encodeDowngradeVersionTestRequest,
-};
+export const DowngradeVersionTestRequestCodec: Codec<DowngradeVersionTestRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.DowngradeVersionTestRequest", createDowngradeVersionTestRequest, readDowngradeVersionTestRequest, sizeOfDowngradeVersionTestRequest, writeDowngradeVersionTestRequest);
 
 export interface StatusRequest {
 
@@ -5154,14 +4734,7 @@ export function encodeStatusRequest(message: StatusRequest): Uint8Array {
   return buf;
 }
 
-export const StatusRequestCodec: Codec<StatusRequest> = {
-  typeName: "etcdserverpb.StatusRequest",
-  create: createStatusRequest,
-  decode: decodeStatusRequest,
-  sizeOf: sizeOfStatusRequest,
-  write: writeStatusRequest,
-  encode: encodeStatusRequest,
-};
+export const StatusRequestCodec: Codec<StatusRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.StatusRequest", createStatusRequest, readStatusRequest, sizeOfStatusRequest, writeStatusRequest);
 
 export interface StatusResponse {
   header: ResponseHeader | undefined;
@@ -5367,14 +4940,7 @@ export function encodeStatusResponse(message: StatusResponse): Uint8Array {
   return buf;
 }
 
-export const StatusResponseCodec: Codec<StatusResponse> = {
-  typeName: "etcdserverpb.StatusResponse",
-  create: createStatusResponse,
-  decode: decodeStatusResponse,
-  sizeOf: sizeOfStatusResponse,
-  write: writeStatusResponse,
-  encode: encodeStatusResponse,
-};
+export const StatusResponseCodec: Codec<StatusResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.StatusResponse", createStatusResponse, readStatusResponse, sizeOfStatusResponse, writeStatusResponse);
 
 /** 3.6+. */
 export interface DowngradeInfo {
@@ -5442,14 +5008,7 @@ export function encodeDowngradeInfo(message: DowngradeInfo): Uint8Array {
   return buf;
 }
 
-export const DowngradeInfoCodec: Codec<DowngradeInfo> = {
-  typeName: "etcdserverpb.DowngradeInfo",
-  create: createDowngradeInfo,
-  decode: decodeDowngradeInfo,
-  sizeOf: sizeOfDowngradeInfo,
-  write: writeDowngradeInfo,
-  encode: encodeDowngradeInfo,
-};
+export const DowngradeInfoCodec: Codec<DowngradeInfo> = /* @__PURE__ */ defineCodec("etcdserverpb.DowngradeInfo", createDowngradeInfo, readDowngradeInfo, sizeOfDowngradeInfo, writeDowngradeInfo);
 
 export interface AuthEnableRequest {
 
@@ -5490,14 +5049,7 @@ export function encodeAuthEnableRequest(message: AuthEnableRequest): Uint8Array 
   return buf;
 }
 
-export const AuthEnableRequestCodec: Codec<AuthEnableRequest> = {
-  typeName: "etcdserverpb.AuthEnableRequest",
-  create: createAuthEnableRequest,
-  decode: decodeAuthEnableRequest,
-  sizeOf: sizeOfAuthEnableRequest,
-  write: writeAuthEnableRequest,
-  encode: encodeAuthEnableRequest,
-};
+export const AuthEnableRequestCodec: Codec<AuthEnableRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthEnableRequest", createAuthEnableRequest, readAuthEnableRequest, sizeOfAuthEnableRequest, writeAuthEnableRequest);
 
 export interface AuthDisableRequest {
 
@@ -5538,14 +5090,7 @@ export function encodeAuthDisableRequest(message: AuthDisableRequest): Uint8Arra
   return buf;
 }
 
-export const AuthDisableRequestCodec: Codec<AuthDisableRequest> = {
-  typeName: "etcdserverpb.AuthDisableRequest",
-  create: createAuthDisableRequest,
-  decode: decodeAuthDisableRequest,
-  sizeOf: sizeOfAuthDisableRequest,
-  write: writeAuthDisableRequest,
-  encode: encodeAuthDisableRequest,
-};
+export const AuthDisableRequestCodec: Codec<AuthDisableRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthDisableRequest", createAuthDisableRequest, readAuthDisableRequest, sizeOfAuthDisableRequest, writeAuthDisableRequest);
 
 export interface AuthStatusRequest {
 
@@ -5586,14 +5131,7 @@ export function encodeAuthStatusRequest(message: AuthStatusRequest): Uint8Array 
   return buf;
 }
 
-export const AuthStatusRequestCodec: Codec<AuthStatusRequest> = {
-  typeName: "etcdserverpb.AuthStatusRequest",
-  create: createAuthStatusRequest,
-  decode: decodeAuthStatusRequest,
-  sizeOf: sizeOfAuthStatusRequest,
-  write: writeAuthStatusRequest,
-  encode: encodeAuthStatusRequest,
-};
+export const AuthStatusRequestCodec: Codec<AuthStatusRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthStatusRequest", createAuthStatusRequest, readAuthStatusRequest, sizeOfAuthStatusRequest, writeAuthStatusRequest);
 
 export interface AuthenticateRequest {
   name: string;
@@ -5660,14 +5198,7 @@ export function encodeAuthenticateRequest(message: AuthenticateRequest): Uint8Ar
   return buf;
 }
 
-export const AuthenticateRequestCodec: Codec<AuthenticateRequest> = {
-  typeName: "etcdserverpb.AuthenticateRequest",
-  create: createAuthenticateRequest,
-  decode: decodeAuthenticateRequest,
-  sizeOf: sizeOfAuthenticateRequest,
-  write: writeAuthenticateRequest,
-  encode: encodeAuthenticateRequest,
-};
+export const AuthenticateRequestCodec: Codec<AuthenticateRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthenticateRequest", createAuthenticateRequest, readAuthenticateRequest, sizeOfAuthenticateRequest, writeAuthenticateRequest);
 
 export interface AuthUserAddRequest {
   name: string;
@@ -5761,14 +5292,7 @@ export function encodeAuthUserAddRequest(message: AuthUserAddRequest): Uint8Arra
   return buf;
 }
 
-export const AuthUserAddRequestCodec: Codec<AuthUserAddRequest> = {
-  typeName: "etcdserverpb.AuthUserAddRequest",
-  create: createAuthUserAddRequest,
-  decode: decodeAuthUserAddRequest,
-  sizeOf: sizeOfAuthUserAddRequest,
-  write: writeAuthUserAddRequest,
-  encode: encodeAuthUserAddRequest,
-};
+export const AuthUserAddRequestCodec: Codec<AuthUserAddRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthUserAddRequest", createAuthUserAddRequest, readAuthUserAddRequest, sizeOfAuthUserAddRequest, writeAuthUserAddRequest);
 
 export interface AuthUserGetRequest {
   name: string;
@@ -5823,14 +5347,7 @@ export function encodeAuthUserGetRequest(message: AuthUserGetRequest): Uint8Arra
   return buf;
 }
 
-export const AuthUserGetRequestCodec: Codec<AuthUserGetRequest> = {
-  typeName: "etcdserverpb.AuthUserGetRequest",
-  create: createAuthUserGetRequest,
-  decode: decodeAuthUserGetRequest,
-  sizeOf: sizeOfAuthUserGetRequest,
-  write: writeAuthUserGetRequest,
-  encode: encodeAuthUserGetRequest,
-};
+export const AuthUserGetRequestCodec: Codec<AuthUserGetRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthUserGetRequest", createAuthUserGetRequest, readAuthUserGetRequest, sizeOfAuthUserGetRequest, writeAuthUserGetRequest);
 
 export interface AuthUserDeleteRequest {
   name: string;
@@ -5885,14 +5402,7 @@ export function encodeAuthUserDeleteRequest(message: AuthUserDeleteRequest): Uin
   return buf;
 }
 
-export const AuthUserDeleteRequestCodec: Codec<AuthUserDeleteRequest> = {
-  typeName: "etcdserverpb.AuthUserDeleteRequest",
-  create: createAuthUserDeleteRequest,
-  decode: decodeAuthUserDeleteRequest,
-  sizeOf: sizeOfAuthUserDeleteRequest,
-  write: writeAuthUserDeleteRequest,
-  encode: encodeAuthUserDeleteRequest,
-};
+export const AuthUserDeleteRequestCodec: Codec<AuthUserDeleteRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthUserDeleteRequest", createAuthUserDeleteRequest, readAuthUserDeleteRequest, sizeOfAuthUserDeleteRequest, writeAuthUserDeleteRequest);
 
 export interface AuthUserChangePasswordRequest {
   name: string;
@@ -5973,14 +5483,7 @@ export function encodeAuthUserChangePasswordRequest(message: AuthUserChangePassw
   return buf;
 }
 
-export const AuthUserChangePasswordRequestCodec: Codec<AuthUserChangePasswordRequest> = {
-  typeName: "etcdserverpb.AuthUserChangePasswordRequest",
-  create: createAuthUserChangePasswordRequest,
-  decode: decodeAuthUserChangePasswordRequest,
-  sizeOf: sizeOfAuthUserChangePasswordRequest,
-  write: writeAuthUserChangePasswordRequest,
-  encode: encodeAuthUserChangePasswordRequest,
-};
+export const AuthUserChangePasswordRequestCodec: Codec<AuthUserChangePasswordRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthUserChangePasswordRequest", createAuthUserChangePasswordRequest, readAuthUserChangePasswordRequest, sizeOfAuthUserChangePasswordRequest, writeAuthUserChangePasswordRequest);
 
 /** Note user, not name. */
 export interface AuthUserGrantRoleRequest {
@@ -6048,14 +5551,7 @@ export function encodeAuthUserGrantRoleRequest(message: AuthUserGrantRoleRequest
   return buf;
 }
 
-export const AuthUserGrantRoleRequestCodec: Codec<AuthUserGrantRoleRequest> = {
-  typeName: "etcdserverpb.AuthUserGrantRoleRequest",
-  create: createAuthUserGrantRoleRequest,
-  decode: decodeAuthUserGrantRoleRequest,
-  sizeOf: sizeOfAuthUserGrantRoleRequest,
-  write: writeAuthUserGrantRoleRequest,
-  encode: encodeAuthUserGrantRoleRequest,
-};
+export const AuthUserGrantRoleRequestCodec: Codec<AuthUserGrantRoleRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthUserGrantRoleRequest", createAuthUserGrantRoleRequest, readAuthUserGrantRoleRequest, sizeOfAuthUserGrantRoleRequest, writeAuthUserGrantRoleRequest);
 
 /** Note name, not user. */
 export interface AuthUserRevokeRoleRequest {
@@ -6123,14 +5619,7 @@ export function encodeAuthUserRevokeRoleRequest(message: AuthUserRevokeRoleReque
   return buf;
 }
 
-export const AuthUserRevokeRoleRequestCodec: Codec<AuthUserRevokeRoleRequest> = {
-  typeName: "etcdserverpb.AuthUserRevokeRoleRequest",
-  create: createAuthUserRevokeRoleRequest,
-  decode: decodeAuthUserRevokeRoleRequest,
-  sizeOf: sizeOfAuthUserRevokeRoleRequest,
-  write: writeAuthUserRevokeRoleRequest,
-  encode: encodeAuthUserRevokeRoleRequest,
-};
+export const AuthUserRevokeRoleRequestCodec: Codec<AuthUserRevokeRoleRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthUserRevokeRoleRequest", createAuthUserRevokeRoleRequest, readAuthUserRevokeRoleRequest, sizeOfAuthUserRevokeRoleRequest, writeAuthUserRevokeRoleRequest);
 
 export interface AuthRoleAddRequest {
   name: string;
@@ -6185,14 +5674,7 @@ export function encodeAuthRoleAddRequest(message: AuthRoleAddRequest): Uint8Arra
   return buf;
 }
 
-export const AuthRoleAddRequestCodec: Codec<AuthRoleAddRequest> = {
-  typeName: "etcdserverpb.AuthRoleAddRequest",
-  create: createAuthRoleAddRequest,
-  decode: decodeAuthRoleAddRequest,
-  sizeOf: sizeOfAuthRoleAddRequest,
-  write: writeAuthRoleAddRequest,
-  encode: encodeAuthRoleAddRequest,
-};
+export const AuthRoleAddRequestCodec: Codec<AuthRoleAddRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthRoleAddRequest", createAuthRoleAddRequest, readAuthRoleAddRequest, sizeOfAuthRoleAddRequest, writeAuthRoleAddRequest);
 
 export interface AuthRoleGetRequest {
   role: string;
@@ -6247,14 +5729,7 @@ export function encodeAuthRoleGetRequest(message: AuthRoleGetRequest): Uint8Arra
   return buf;
 }
 
-export const AuthRoleGetRequestCodec: Codec<AuthRoleGetRequest> = {
-  typeName: "etcdserverpb.AuthRoleGetRequest",
-  create: createAuthRoleGetRequest,
-  decode: decodeAuthRoleGetRequest,
-  sizeOf: sizeOfAuthRoleGetRequest,
-  write: writeAuthRoleGetRequest,
-  encode: encodeAuthRoleGetRequest,
-};
+export const AuthRoleGetRequestCodec: Codec<AuthRoleGetRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthRoleGetRequest", createAuthRoleGetRequest, readAuthRoleGetRequest, sizeOfAuthRoleGetRequest, writeAuthRoleGetRequest);
 
 export interface AuthUserListRequest {
 
@@ -6295,14 +5770,7 @@ export function encodeAuthUserListRequest(message: AuthUserListRequest): Uint8Ar
   return buf;
 }
 
-export const AuthUserListRequestCodec: Codec<AuthUserListRequest> = {
-  typeName: "etcdserverpb.AuthUserListRequest",
-  create: createAuthUserListRequest,
-  decode: decodeAuthUserListRequest,
-  sizeOf: sizeOfAuthUserListRequest,
-  write: writeAuthUserListRequest,
-  encode: encodeAuthUserListRequest,
-};
+export const AuthUserListRequestCodec: Codec<AuthUserListRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthUserListRequest", createAuthUserListRequest, readAuthUserListRequest, sizeOfAuthUserListRequest, writeAuthUserListRequest);
 
 export interface AuthRoleListRequest {
 
@@ -6343,14 +5811,7 @@ export function encodeAuthRoleListRequest(message: AuthRoleListRequest): Uint8Ar
   return buf;
 }
 
-export const AuthRoleListRequestCodec: Codec<AuthRoleListRequest> = {
-  typeName: "etcdserverpb.AuthRoleListRequest",
-  create: createAuthRoleListRequest,
-  decode: decodeAuthRoleListRequest,
-  sizeOf: sizeOfAuthRoleListRequest,
-  write: writeAuthRoleListRequest,
-  encode: encodeAuthRoleListRequest,
-};
+export const AuthRoleListRequestCodec: Codec<AuthRoleListRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthRoleListRequest", createAuthRoleListRequest, readAuthRoleListRequest, sizeOfAuthRoleListRequest, writeAuthRoleListRequest);
 
 export interface AuthRoleDeleteRequest {
   role: string;
@@ -6405,14 +5866,7 @@ export function encodeAuthRoleDeleteRequest(message: AuthRoleDeleteRequest): Uin
   return buf;
 }
 
-export const AuthRoleDeleteRequestCodec: Codec<AuthRoleDeleteRequest> = {
-  typeName: "etcdserverpb.AuthRoleDeleteRequest",
-  create: createAuthRoleDeleteRequest,
-  decode: decodeAuthRoleDeleteRequest,
-  sizeOf: sizeOfAuthRoleDeleteRequest,
-  write: writeAuthRoleDeleteRequest,
-  encode: encodeAuthRoleDeleteRequest,
-};
+export const AuthRoleDeleteRequestCodec: Codec<AuthRoleDeleteRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthRoleDeleteRequest", createAuthRoleDeleteRequest, readAuthRoleDeleteRequest, sizeOfAuthRoleDeleteRequest, writeAuthRoleDeleteRequest);
 
 export interface AuthRoleGrantPermissionRequest {
   name: string;
@@ -6480,14 +5934,7 @@ export function encodeAuthRoleGrantPermissionRequest(message: AuthRoleGrantPermi
   return buf;
 }
 
-export const AuthRoleGrantPermissionRequestCodec: Codec<AuthRoleGrantPermissionRequest> = {
-  typeName: "etcdserverpb.AuthRoleGrantPermissionRequest",
-  create: createAuthRoleGrantPermissionRequest,
-  decode: decodeAuthRoleGrantPermissionRequest,
-  sizeOf: sizeOfAuthRoleGrantPermissionRequest,
-  write: writeAuthRoleGrantPermissionRequest,
-  encode: encodeAuthRoleGrantPermissionRequest,
-};
+export const AuthRoleGrantPermissionRequestCodec: Codec<AuthRoleGrantPermissionRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthRoleGrantPermissionRequest", createAuthRoleGrantPermissionRequest, readAuthRoleGrantPermissionRequest, sizeOfAuthRoleGrantPermissionRequest, writeAuthRoleGrantPermissionRequest);
 
 export interface AuthRoleRevokePermissionRequest {
   role: string;
@@ -6566,14 +6013,7 @@ export function encodeAuthRoleRevokePermissionRequest(message: AuthRoleRevokePer
   return buf;
 }
 
-export const AuthRoleRevokePermissionRequestCodec: Codec<AuthRoleRevokePermissionRequest> = {
-  typeName: "etcdserverpb.AuthRoleRevokePermissionRequest",
-  create: createAuthRoleRevokePermissionRequest,
-  decode: decodeAuthRoleRevokePermissionRequest,
-  sizeOf: sizeOfAuthRoleRevokePermissionRequest,
-  write: writeAuthRoleRevokePermissionRequest,
-  encode: encodeAuthRoleRevokePermissionRequest,
-};
+export const AuthRoleRevokePermissionRequestCodec: Codec<AuthRoleRevokePermissionRequest> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthRoleRevokePermissionRequest", createAuthRoleRevokePermissionRequest, readAuthRoleRevokePermissionRequest, sizeOfAuthRoleRevokePermissionRequest, writeAuthRoleRevokePermissionRequest);
 
 export interface AuthEnableResponse {
   header: ResponseHeader | undefined;
@@ -6629,14 +6069,7 @@ export function encodeAuthEnableResponse(message: AuthEnableResponse): Uint8Arra
   return buf;
 }
 
-export const AuthEnableResponseCodec: Codec<AuthEnableResponse> = {
-  typeName: "etcdserverpb.AuthEnableResponse",
-  create: createAuthEnableResponse,
-  decode: decodeAuthEnableResponse,
-  sizeOf: sizeOfAuthEnableResponse,
-  write: writeAuthEnableResponse,
-  encode: encodeAuthEnableResponse,
-};
+export const AuthEnableResponseCodec: Codec<AuthEnableResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthEnableResponse", createAuthEnableResponse, readAuthEnableResponse, sizeOfAuthEnableResponse, writeAuthEnableResponse);
 
 export interface AuthDisableResponse {
   header: ResponseHeader | undefined;
@@ -6692,14 +6125,7 @@ export function encodeAuthDisableResponse(message: AuthDisableResponse): Uint8Ar
   return buf;
 }
 
-export const AuthDisableResponseCodec: Codec<AuthDisableResponse> = {
-  typeName: "etcdserverpb.AuthDisableResponse",
-  create: createAuthDisableResponse,
-  decode: decodeAuthDisableResponse,
-  sizeOf: sizeOfAuthDisableResponse,
-  write: writeAuthDisableResponse,
-  encode: encodeAuthDisableResponse,
-};
+export const AuthDisableResponseCodec: Codec<AuthDisableResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthDisableResponse", createAuthDisableResponse, readAuthDisableResponse, sizeOfAuthDisableResponse, writeAuthDisableResponse);
 
 /** 3.4 has the message but no RPC until 3.5. */
 export interface AuthStatusResponse {
@@ -6780,14 +6206,7 @@ export function encodeAuthStatusResponse(message: AuthStatusResponse): Uint8Arra
   return buf;
 }
 
-export const AuthStatusResponseCodec: Codec<AuthStatusResponse> = {
-  typeName: "etcdserverpb.AuthStatusResponse",
-  create: createAuthStatusResponse,
-  decode: decodeAuthStatusResponse,
-  sizeOf: sizeOfAuthStatusResponse,
-  write: writeAuthStatusResponse,
-  encode: encodeAuthStatusResponse,
-};
+export const AuthStatusResponseCodec: Codec<AuthStatusResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthStatusResponse", createAuthStatusResponse, readAuthStatusResponse, sizeOfAuthStatusResponse, writeAuthStatusResponse);
 
 export interface AuthenticateResponse {
   header: ResponseHeader | undefined;
@@ -6855,14 +6274,7 @@ export function encodeAuthenticateResponse(message: AuthenticateResponse): Uint8
   return buf;
 }
 
-export const AuthenticateResponseCodec: Codec<AuthenticateResponse> = {
-  typeName: "etcdserverpb.AuthenticateResponse",
-  create: createAuthenticateResponse,
-  decode: decodeAuthenticateResponse,
-  sizeOf: sizeOfAuthenticateResponse,
-  write: writeAuthenticateResponse,
-  encode: encodeAuthenticateResponse,
-};
+export const AuthenticateResponseCodec: Codec<AuthenticateResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthenticateResponse", createAuthenticateResponse, readAuthenticateResponse, sizeOfAuthenticateResponse, writeAuthenticateResponse);
 
 export interface AuthUserAddResponse {
   header: ResponseHeader | undefined;
@@ -6918,14 +6330,7 @@ export function encodeAuthUserAddResponse(message: AuthUserAddResponse): Uint8Ar
   return buf;
 }
 
-export const AuthUserAddResponseCodec: Codec<AuthUserAddResponse> = {
-  typeName: "etcdserverpb.AuthUserAddResponse",
-  create: createAuthUserAddResponse,
-  decode: decodeAuthUserAddResponse,
-  sizeOf: sizeOfAuthUserAddResponse,
-  write: writeAuthUserAddResponse,
-  encode: encodeAuthUserAddResponse,
-};
+export const AuthUserAddResponseCodec: Codec<AuthUserAddResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthUserAddResponse", createAuthUserAddResponse, readAuthUserAddResponse, sizeOfAuthUserAddResponse, writeAuthUserAddResponse);
 
 export interface AuthUserGetResponse {
   header: ResponseHeader | undefined;
@@ -6993,14 +6398,7 @@ export function encodeAuthUserGetResponse(message: AuthUserGetResponse): Uint8Ar
   return buf;
 }
 
-export const AuthUserGetResponseCodec: Codec<AuthUserGetResponse> = {
-  typeName: "etcdserverpb.AuthUserGetResponse",
-  create: createAuthUserGetResponse,
-  decode: decodeAuthUserGetResponse,
-  sizeOf: sizeOfAuthUserGetResponse,
-  write: writeAuthUserGetResponse,
-  encode: encodeAuthUserGetResponse,
-};
+export const AuthUserGetResponseCodec: Codec<AuthUserGetResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthUserGetResponse", createAuthUserGetResponse, readAuthUserGetResponse, sizeOfAuthUserGetResponse, writeAuthUserGetResponse);
 
 export interface AuthUserDeleteResponse {
   header: ResponseHeader | undefined;
@@ -7056,14 +6454,7 @@ export function encodeAuthUserDeleteResponse(message: AuthUserDeleteResponse): U
   return buf;
 }
 
-export const AuthUserDeleteResponseCodec: Codec<AuthUserDeleteResponse> = {
-  typeName: "etcdserverpb.AuthUserDeleteResponse",
-  create: createAuthUserDeleteResponse,
-  decode: decodeAuthUserDeleteResponse,
-  sizeOf: sizeOfAuthUserDeleteResponse,
-  write: writeAuthUserDeleteResponse,
-  encode: encodeAuthUserDeleteResponse,
-};
+export const AuthUserDeleteResponseCodec: Codec<AuthUserDeleteResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthUserDeleteResponse", createAuthUserDeleteResponse, readAuthUserDeleteResponse, sizeOfAuthUserDeleteResponse, writeAuthUserDeleteResponse);
 
 export interface AuthUserChangePasswordResponse {
   header: ResponseHeader | undefined;
@@ -7119,14 +6510,7 @@ export function encodeAuthUserChangePasswordResponse(message: AuthUserChangePass
   return buf;
 }
 
-export const AuthUserChangePasswordResponseCodec: Codec<AuthUserChangePasswordResponse> = {
-  typeName: "etcdserverpb.AuthUserChangePasswordResponse",
-  create: createAuthUserChangePasswordResponse,
-  decode: decodeAuthUserChangePasswordResponse,
-  sizeOf: sizeOfAuthUserChangePasswordResponse,
-  write: writeAuthUserChangePasswordResponse,
-  encode: encodeAuthUserChangePasswordResponse,
-};
+export const AuthUserChangePasswordResponseCodec: Codec<AuthUserChangePasswordResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthUserChangePasswordResponse", createAuthUserChangePasswordResponse, readAuthUserChangePasswordResponse, sizeOfAuthUserChangePasswordResponse, writeAuthUserChangePasswordResponse);
 
 export interface AuthUserGrantRoleResponse {
   header: ResponseHeader | undefined;
@@ -7182,14 +6566,7 @@ export function encodeAuthUserGrantRoleResponse(message: AuthUserGrantRoleRespon
   return buf;
 }
 
-export const AuthUserGrantRoleResponseCodec: Codec<AuthUserGrantRoleResponse> = {
-  typeName: "etcdserverpb.AuthUserGrantRoleResponse",
-  create: createAuthUserGrantRoleResponse,
-  decode: decodeAuthUserGrantRoleResponse,
-  sizeOf: sizeOfAuthUserGrantRoleResponse,
-  write: writeAuthUserGrantRoleResponse,
-  encode: encodeAuthUserGrantRoleResponse,
-};
+export const AuthUserGrantRoleResponseCodec: Codec<AuthUserGrantRoleResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthUserGrantRoleResponse", createAuthUserGrantRoleResponse, readAuthUserGrantRoleResponse, sizeOfAuthUserGrantRoleResponse, writeAuthUserGrantRoleResponse);
 
 export interface AuthUserRevokeRoleResponse {
   header: ResponseHeader | undefined;
@@ -7245,14 +6622,7 @@ export function encodeAuthUserRevokeRoleResponse(message: AuthUserRevokeRoleResp
   return buf;
 }
 
-export const AuthUserRevokeRoleResponseCodec: Codec<AuthUserRevokeRoleResponse> = {
-  typeName: "etcdserverpb.AuthUserRevokeRoleResponse",
-  create: createAuthUserRevokeRoleResponse,
-  decode: decodeAuthUserRevokeRoleResponse,
-  sizeOf: sizeOfAuthUserRevokeRoleResponse,
-  write: writeAuthUserRevokeRoleResponse,
-  encode: encodeAuthUserRevokeRoleResponse,
-};
+export const AuthUserRevokeRoleResponseCodec: Codec<AuthUserRevokeRoleResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthUserRevokeRoleResponse", createAuthUserRevokeRoleResponse, readAuthUserRevokeRoleResponse, sizeOfAuthUserRevokeRoleResponse, writeAuthUserRevokeRoleResponse);
 
 export interface AuthRoleAddResponse {
   header: ResponseHeader | undefined;
@@ -7308,14 +6678,7 @@ export function encodeAuthRoleAddResponse(message: AuthRoleAddResponse): Uint8Ar
   return buf;
 }
 
-export const AuthRoleAddResponseCodec: Codec<AuthRoleAddResponse> = {
-  typeName: "etcdserverpb.AuthRoleAddResponse",
-  create: createAuthRoleAddResponse,
-  decode: decodeAuthRoleAddResponse,
-  sizeOf: sizeOfAuthRoleAddResponse,
-  write: writeAuthRoleAddResponse,
-  encode: encodeAuthRoleAddResponse,
-};
+export const AuthRoleAddResponseCodec: Codec<AuthRoleAddResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthRoleAddResponse", createAuthRoleAddResponse, readAuthRoleAddResponse, sizeOfAuthRoleAddResponse, writeAuthRoleAddResponse);
 
 export interface AuthRoleGetResponse {
   header: ResponseHeader | undefined;
@@ -7384,14 +6747,7 @@ export function encodeAuthRoleGetResponse(message: AuthRoleGetResponse): Uint8Ar
   return buf;
 }
 
-export const AuthRoleGetResponseCodec: Codec<AuthRoleGetResponse> = {
-  typeName: "etcdserverpb.AuthRoleGetResponse",
-  create: createAuthRoleGetResponse,
-  decode: decodeAuthRoleGetResponse,
-  sizeOf: sizeOfAuthRoleGetResponse,
-  write: writeAuthRoleGetResponse,
-  encode: encodeAuthRoleGetResponse,
-};
+export const AuthRoleGetResponseCodec: Codec<AuthRoleGetResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthRoleGetResponse", createAuthRoleGetResponse, readAuthRoleGetResponse, sizeOfAuthRoleGetResponse, writeAuthRoleGetResponse);
 
 export interface AuthRoleListResponse {
   header: ResponseHeader | undefined;
@@ -7459,14 +6815,7 @@ export function encodeAuthRoleListResponse(message: AuthRoleListResponse): Uint8
   return buf;
 }
 
-export const AuthRoleListResponseCodec: Codec<AuthRoleListResponse> = {
-  typeName: "etcdserverpb.AuthRoleListResponse",
-  create: createAuthRoleListResponse,
-  decode: decodeAuthRoleListResponse,
-  sizeOf: sizeOfAuthRoleListResponse,
-  write: writeAuthRoleListResponse,
-  encode: encodeAuthRoleListResponse,
-};
+export const AuthRoleListResponseCodec: Codec<AuthRoleListResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthRoleListResponse", createAuthRoleListResponse, readAuthRoleListResponse, sizeOfAuthRoleListResponse, writeAuthRoleListResponse);
 
 export interface AuthUserListResponse {
   header: ResponseHeader | undefined;
@@ -7534,14 +6883,7 @@ export function encodeAuthUserListResponse(message: AuthUserListResponse): Uint8
   return buf;
 }
 
-export const AuthUserListResponseCodec: Codec<AuthUserListResponse> = {
-  typeName: "etcdserverpb.AuthUserListResponse",
-  create: createAuthUserListResponse,
-  decode: decodeAuthUserListResponse,
-  sizeOf: sizeOfAuthUserListResponse,
-  write: writeAuthUserListResponse,
-  encode: encodeAuthUserListResponse,
-};
+export const AuthUserListResponseCodec: Codec<AuthUserListResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthUserListResponse", createAuthUserListResponse, readAuthUserListResponse, sizeOfAuthUserListResponse, writeAuthUserListResponse);
 
 export interface AuthRoleDeleteResponse {
   header: ResponseHeader | undefined;
@@ -7597,14 +6939,7 @@ export function encodeAuthRoleDeleteResponse(message: AuthRoleDeleteResponse): U
   return buf;
 }
 
-export const AuthRoleDeleteResponseCodec: Codec<AuthRoleDeleteResponse> = {
-  typeName: "etcdserverpb.AuthRoleDeleteResponse",
-  create: createAuthRoleDeleteResponse,
-  decode: decodeAuthRoleDeleteResponse,
-  sizeOf: sizeOfAuthRoleDeleteResponse,
-  write: writeAuthRoleDeleteResponse,
-  encode: encodeAuthRoleDeleteResponse,
-};
+export const AuthRoleDeleteResponseCodec: Codec<AuthRoleDeleteResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthRoleDeleteResponse", createAuthRoleDeleteResponse, readAuthRoleDeleteResponse, sizeOfAuthRoleDeleteResponse, writeAuthRoleDeleteResponse);
 
 export interface AuthRoleGrantPermissionResponse {
   header: ResponseHeader | undefined;
@@ -7660,14 +6995,7 @@ export function encodeAuthRoleGrantPermissionResponse(message: AuthRoleGrantPerm
   return buf;
 }
 
-export const AuthRoleGrantPermissionResponseCodec: Codec<AuthRoleGrantPermissionResponse> = {
-  typeName: "etcdserverpb.AuthRoleGrantPermissionResponse",
-  create: createAuthRoleGrantPermissionResponse,
-  decode: decodeAuthRoleGrantPermissionResponse,
-  sizeOf: sizeOfAuthRoleGrantPermissionResponse,
-  write: writeAuthRoleGrantPermissionResponse,
-  encode: encodeAuthRoleGrantPermissionResponse,
-};
+export const AuthRoleGrantPermissionResponseCodec: Codec<AuthRoleGrantPermissionResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthRoleGrantPermissionResponse", createAuthRoleGrantPermissionResponse, readAuthRoleGrantPermissionResponse, sizeOfAuthRoleGrantPermissionResponse, writeAuthRoleGrantPermissionResponse);
 
 export interface AuthRoleRevokePermissionResponse {
   header: ResponseHeader | undefined;
@@ -7723,14 +7051,7 @@ export function encodeAuthRoleRevokePermissionResponse(message: AuthRoleRevokePe
   return buf;
 }
 
-export const AuthRoleRevokePermissionResponseCodec: Codec<AuthRoleRevokePermissionResponse> = {
-  typeName: "etcdserverpb.AuthRoleRevokePermissionResponse",
-  create: createAuthRoleRevokePermissionResponse,
-  decode: decodeAuthRoleRevokePermissionResponse,
-  sizeOf: sizeOfAuthRoleRevokePermissionResponse,
-  write: writeAuthRoleRevokePermissionResponse,
-  encode: encodeAuthRoleRevokePermissionResponse,
-};
+export const AuthRoleRevokePermissionResponseCodec: Codec<AuthRoleRevokePermissionResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.AuthRoleRevokePermissionResponse", createAuthRoleRevokePermissionResponse, readAuthRoleRevokePermissionResponse, sizeOfAuthRoleRevokePermissionResponse, writeAuthRoleRevokePermissionResponse);
 
 /** New in 3.7 (KV.RangeStream). */
 export interface RangeStreamResponse {
@@ -7788,11 +7109,4 @@ export function encodeRangeStreamResponse(message: RangeStreamResponse): Uint8Ar
   return buf;
 }
 
-export const RangeStreamResponseCodec: Codec<RangeStreamResponse> = {
-  typeName: "etcdserverpb.RangeStreamResponse",
-  create: createRangeStreamResponse,
-  decode: decodeRangeStreamResponse,
-  sizeOf: sizeOfRangeStreamResponse,
-  write: writeRangeStreamResponse,
-  encode: encodeRangeStreamResponse,
-};
+export const RangeStreamResponseCodec: Codec<RangeStreamResponse> = /* @__PURE__ */ defineCodec("etcdserverpb.RangeStreamResponse", createRangeStreamResponse, readRangeStreamResponse, sizeOfRangeStreamResponse, writeRangeStreamResponse);

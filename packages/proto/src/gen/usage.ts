@@ -1,7 +1,7 @@
 /** Generated from proto/usage.proto by `npm run generate -w @etcd-ts/proto`: change that, not this. */
 
 import { allocateBytes, assert, EMPTY_BYTES } from "@etcd-ts/base";
-import type { Codec } from "../codec.ts";
+import { type Codec, defineCodec } from "../codec.ts";
 import { openReader, type Reader } from "../wire/reader.ts";
 import { sizeOfBytes, sizeOfLengthAnd, sizeOfString, sizeOfVarint, writeBytes, writeString, writeVarint } from "../wire/writer.ts";
 import { type ResponseHeader, createResponseHeader, readResponseHeader, sizeOfResponseHeader, writeResponseHeader } from "./rpc.ts";
@@ -86,14 +86,7 @@ export function encodePrefixesRequest(message: PrefixesRequest): Uint8Array {
   return buf;
 }
 
-export const PrefixesRequestCodec: Codec<PrefixesRequest> = {
-  typeName: "etcdtspb.PrefixesRequest",
-  create: createPrefixesRequest,
-  decode: decodePrefixesRequest,
-  sizeOf: sizeOfPrefixesRequest,
-  write: writePrefixesRequest,
-  encode: encodePrefixesRequest,
-};
+export const PrefixesRequestCodec: Codec<PrefixesRequest> = /* @__PURE__ */ defineCodec("etcdtspb.PrefixesRequest", createPrefixesRequest, readPrefixesRequest, sizeOfPrefixesRequest, writePrefixesRequest);
 
 export interface PrefixUsage {
   prefix: Uint8Array;
@@ -198,14 +191,7 @@ export function encodePrefixUsage(message: PrefixUsage): Uint8Array {
   return buf;
 }
 
-export const PrefixUsageCodec: Codec<PrefixUsage> = {
-  typeName: "etcdtspb.PrefixUsage",
-  create: createPrefixUsage,
-  decode: decodePrefixUsage,
-  sizeOf: sizeOfPrefixUsage,
-  write: writePrefixUsage,
-  encode: encodePrefixUsage,
-};
+export const PrefixUsageCodec: Codec<PrefixUsage> = /* @__PURE__ */ defineCodec("etcdtspb.PrefixUsage", createPrefixUsage, readPrefixUsage, sizeOfPrefixUsage, writePrefixUsage);
 
 export interface PrefixesResponse {
   header: ResponseHeader | undefined;
@@ -302,14 +288,7 @@ export function encodePrefixesResponse(message: PrefixesResponse): Uint8Array {
   return buf;
 }
 
-export const PrefixesResponseCodec: Codec<PrefixesResponse> = {
-  typeName: "etcdtspb.PrefixesResponse",
-  create: createPrefixesResponse,
-  decode: decodePrefixesResponse,
-  sizeOf: sizeOfPrefixesResponse,
-  write: writePrefixesResponse,
-  encode: encodePrefixesResponse,
-};
+export const PrefixesResponseCodec: Codec<PrefixesResponse> = /* @__PURE__ */ defineCodec("etcdtspb.PrefixesResponse", createPrefixesResponse, readPrefixesResponse, sizeOfPrefixesResponse, writePrefixesResponse);
 
 export interface ClientsRequest {
   /** How long to measure, from 1 to 60000. */
@@ -378,14 +357,7 @@ export function encodeClientsRequest(message: ClientsRequest): Uint8Array {
   return buf;
 }
 
-export const ClientsRequestCodec: Codec<ClientsRequest> = {
-  typeName: "etcdtspb.ClientsRequest",
-  create: createClientsRequest,
-  decode: decodeClientsRequest,
-  sizeOf: sizeOfClientsRequest,
-  write: writeClientsRequest,
-  encode: encodeClientsRequest,
-};
+export const ClientsRequestCodec: Codec<ClientsRequest> = /* @__PURE__ */ defineCodec("etcdtspb.ClientsRequest", createClientsRequest, readClientsRequest, sizeOfClientsRequest, writeClientsRequest);
 
 export interface ClientUsage {
   /** Empty without authentication. */
@@ -530,14 +502,7 @@ export function encodeClientUsage(message: ClientUsage): Uint8Array {
   return buf;
 }
 
-export const ClientUsageCodec: Codec<ClientUsage> = {
-  typeName: "etcdtspb.ClientUsage",
-  create: createClientUsage,
-  decode: decodeClientUsage,
-  sizeOf: sizeOfClientUsage,
-  write: writeClientUsage,
-  encode: encodeClientUsage,
-};
+export const ClientUsageCodec: Codec<ClientUsage> = /* @__PURE__ */ defineCodec("etcdtspb.ClientUsage", createClientUsage, readClientUsage, sizeOfClientUsage, writeClientUsage);
 
 export interface ClientsResponse {
   header: ResponseHeader | undefined;
@@ -619,11 +584,4 @@ export function encodeClientsResponse(message: ClientsResponse): Uint8Array {
   return buf;
 }
 
-export const ClientsResponseCodec: Codec<ClientsResponse> = {
-  typeName: "etcdtspb.ClientsResponse",
-  create: createClientsResponse,
-  decode: decodeClientsResponse,
-  sizeOf: sizeOfClientsResponse,
-  write: writeClientsResponse,
-  encode: encodeClientsResponse,
-};
+export const ClientsResponseCodec: Codec<ClientsResponse> = /* @__PURE__ */ defineCodec("etcdtspb.ClientsResponse", createClientsResponse, readClientsResponse, sizeOfClientsResponse, writeClientsResponse);

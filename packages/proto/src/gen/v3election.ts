@@ -1,7 +1,7 @@
 /** Generated from proto/v3election.proto by `npm run generate -w @etcd-ts/proto`: change that, not this. */
 
 import { allocateBytes, assert, EMPTY_BYTES } from "@etcd-ts/base";
-import type { Codec } from "../codec.ts";
+import { type Codec, defineCodec } from "../codec.ts";
 import { openReader, type Reader } from "../wire/reader.ts";
 import { sizeOfBigVarint, sizeOfBytes, sizeOfLengthAnd, sizeOfVarint, writeBigVarint, writeBytes, writeVarint } from "../wire/writer.ts";
 import { type ResponseHeader, createResponseHeader, readResponseHeader, sizeOfResponseHeader, writeResponseHeader } from "./rpc.ts";
@@ -83,14 +83,7 @@ export function encodeCampaignRequest(message: CampaignRequest): Uint8Array {
   return buf;
 }
 
-export const CampaignRequestCodec: Codec<CampaignRequest> = {
-  typeName: "v3electionpb.CampaignRequest",
-  create: createCampaignRequest,
-  decode: decodeCampaignRequest,
-  sizeOf: sizeOfCampaignRequest,
-  write: writeCampaignRequest,
-  encode: encodeCampaignRequest,
-};
+export const CampaignRequestCodec: Codec<CampaignRequest> = /* @__PURE__ */ defineCodec("v3electionpb.CampaignRequest", createCampaignRequest, readCampaignRequest, sizeOfCampaignRequest, writeCampaignRequest);
 
 export interface CampaignResponse {
   header: ResponseHeader | undefined;
@@ -159,14 +152,7 @@ export function encodeCampaignResponse(message: CampaignResponse): Uint8Array {
   return buf;
 }
 
-export const CampaignResponseCodec: Codec<CampaignResponse> = {
-  typeName: "v3electionpb.CampaignResponse",
-  create: createCampaignResponse,
-  decode: decodeCampaignResponse,
-  sizeOf: sizeOfCampaignResponse,
-  write: writeCampaignResponse,
-  encode: encodeCampaignResponse,
-};
+export const CampaignResponseCodec: Codec<CampaignResponse> = /* @__PURE__ */ defineCodec("v3electionpb.CampaignResponse", createCampaignResponse, readCampaignResponse, sizeOfCampaignResponse, writeCampaignResponse);
 
 export interface LeaderKey {
   /** Election name as given. */
@@ -260,14 +246,7 @@ export function encodeLeaderKey(message: LeaderKey): Uint8Array {
   return buf;
 }
 
-export const LeaderKeyCodec: Codec<LeaderKey> = {
-  typeName: "v3electionpb.LeaderKey",
-  create: createLeaderKey,
-  decode: decodeLeaderKey,
-  sizeOf: sizeOfLeaderKey,
-  write: writeLeaderKey,
-  encode: encodeLeaderKey,
-};
+export const LeaderKeyCodec: Codec<LeaderKey> = /* @__PURE__ */ defineCodec("v3electionpb.LeaderKey", createLeaderKey, readLeaderKey, sizeOfLeaderKey, writeLeaderKey);
 
 export interface LeaderRequest {
   name: Uint8Array;
@@ -322,14 +301,7 @@ export function encodeLeaderRequest(message: LeaderRequest): Uint8Array {
   return buf;
 }
 
-export const LeaderRequestCodec: Codec<LeaderRequest> = {
-  typeName: "v3electionpb.LeaderRequest",
-  create: createLeaderRequest,
-  decode: decodeLeaderRequest,
-  sizeOf: sizeOfLeaderRequest,
-  write: writeLeaderRequest,
-  encode: encodeLeaderRequest,
-};
+export const LeaderRequestCodec: Codec<LeaderRequest> = /* @__PURE__ */ defineCodec("v3electionpb.LeaderRequest", createLeaderRequest, readLeaderRequest, sizeOfLeaderRequest, writeLeaderRequest);
 
 export interface LeaderResponse {
   header: ResponseHeader | undefined;
@@ -398,14 +370,7 @@ export function encodeLeaderResponse(message: LeaderResponse): Uint8Array {
   return buf;
 }
 
-export const LeaderResponseCodec: Codec<LeaderResponse> = {
-  typeName: "v3electionpb.LeaderResponse",
-  create: createLeaderResponse,
-  decode: decodeLeaderResponse,
-  sizeOf: sizeOfLeaderResponse,
-  write: writeLeaderResponse,
-  encode: encodeLeaderResponse,
-};
+export const LeaderResponseCodec: Codec<LeaderResponse> = /* @__PURE__ */ defineCodec("v3electionpb.LeaderResponse", createLeaderResponse, readLeaderResponse, sizeOfLeaderResponse, writeLeaderResponse);
 
 export interface ResignRequest {
   leader: LeaderKey | undefined;
@@ -461,14 +426,7 @@ export function encodeResignRequest(message: ResignRequest): Uint8Array {
   return buf;
 }
 
-export const ResignRequestCodec: Codec<ResignRequest> = {
-  typeName: "v3electionpb.ResignRequest",
-  create: createResignRequest,
-  decode: decodeResignRequest,
-  sizeOf: sizeOfResignRequest,
-  write: writeResignRequest,
-  encode: encodeResignRequest,
-};
+export const ResignRequestCodec: Codec<ResignRequest> = /* @__PURE__ */ defineCodec("v3electionpb.ResignRequest", createResignRequest, readResignRequest, sizeOfResignRequest, writeResignRequest);
 
 export interface ResignResponse {
   header: ResponseHeader | undefined;
@@ -524,14 +482,7 @@ export function encodeResignResponse(message: ResignResponse): Uint8Array {
   return buf;
 }
 
-export const ResignResponseCodec: Codec<ResignResponse> = {
-  typeName: "v3electionpb.ResignResponse",
-  create: createResignResponse,
-  decode: decodeResignResponse,
-  sizeOf: sizeOfResignResponse,
-  write: writeResignResponse,
-  encode: encodeResignResponse,
-};
+export const ResignResponseCodec: Codec<ResignResponse> = /* @__PURE__ */ defineCodec("v3electionpb.ResignResponse", createResignResponse, readResignResponse, sizeOfResignResponse, writeResignResponse);
 
 export interface ProclaimRequest {
   leader: LeaderKey | undefined;
@@ -599,14 +550,7 @@ export function encodeProclaimRequest(message: ProclaimRequest): Uint8Array {
   return buf;
 }
 
-export const ProclaimRequestCodec: Codec<ProclaimRequest> = {
-  typeName: "v3electionpb.ProclaimRequest",
-  create: createProclaimRequest,
-  decode: decodeProclaimRequest,
-  sizeOf: sizeOfProclaimRequest,
-  write: writeProclaimRequest,
-  encode: encodeProclaimRequest,
-};
+export const ProclaimRequestCodec: Codec<ProclaimRequest> = /* @__PURE__ */ defineCodec("v3electionpb.ProclaimRequest", createProclaimRequest, readProclaimRequest, sizeOfProclaimRequest, writeProclaimRequest);
 
 export interface ProclaimResponse {
   header: ResponseHeader | undefined;
@@ -662,11 +606,4 @@ export function encodeProclaimResponse(message: ProclaimResponse): Uint8Array {
   return buf;
 }
 
-export const ProclaimResponseCodec: Codec<ProclaimResponse> = {
-  typeName: "v3electionpb.ProclaimResponse",
-  create: createProclaimResponse,
-  decode: decodeProclaimResponse,
-  sizeOf: sizeOfProclaimResponse,
-  write: writeProclaimResponse,
-  encode: encodeProclaimResponse,
-};
+export const ProclaimResponseCodec: Codec<ProclaimResponse> = /* @__PURE__ */ defineCodec("v3electionpb.ProclaimResponse", createProclaimResponse, readProclaimResponse, sizeOfProclaimResponse, writeProclaimResponse);

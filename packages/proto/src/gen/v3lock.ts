@@ -1,7 +1,7 @@
 /** Generated from proto/v3lock.proto by `npm run generate -w @etcd-ts/proto`: change that, not this. */
 
 import { allocateBytes, assert, EMPTY_BYTES } from "@etcd-ts/base";
-import type { Codec } from "../codec.ts";
+import { type Codec, defineCodec } from "../codec.ts";
 import { openReader, type Reader } from "../wire/reader.ts";
 import { sizeOfBigVarint, sizeOfBytes, sizeOfLengthAnd, writeBigVarint, writeBytes, writeVarint } from "../wire/writer.ts";
 import { type ResponseHeader, createResponseHeader, readResponseHeader, sizeOfResponseHeader, writeResponseHeader } from "./rpc.ts";
@@ -73,14 +73,7 @@ export function encodeLockRequest(message: LockRequest): Uint8Array {
   return buf;
 }
 
-export const LockRequestCodec: Codec<LockRequest> = {
-  typeName: "v3lockpb.LockRequest",
-  create: createLockRequest,
-  decode: decodeLockRequest,
-  sizeOf: sizeOfLockRequest,
-  write: writeLockRequest,
-  encode: encodeLockRequest,
-};
+export const LockRequestCodec: Codec<LockRequest> = /* @__PURE__ */ defineCodec("v3lockpb.LockRequest", createLockRequest, readLockRequest, sizeOfLockRequest, writeLockRequest);
 
 export interface LockResponse {
   header: ResponseHeader | undefined;
@@ -149,14 +142,7 @@ export function encodeLockResponse(message: LockResponse): Uint8Array {
   return buf;
 }
 
-export const LockResponseCodec: Codec<LockResponse> = {
-  typeName: "v3lockpb.LockResponse",
-  create: createLockResponse,
-  decode: decodeLockResponse,
-  sizeOf: sizeOfLockResponse,
-  write: writeLockResponse,
-  encode: encodeLockResponse,
-};
+export const LockResponseCodec: Codec<LockResponse> = /* @__PURE__ */ defineCodec("v3lockpb.LockResponse", createLockResponse, readLockResponse, sizeOfLockResponse, writeLockResponse);
 
 export interface UnlockRequest {
   /** Key from LockResponse. */
@@ -212,14 +198,7 @@ export function encodeUnlockRequest(message: UnlockRequest): Uint8Array {
   return buf;
 }
 
-export const UnlockRequestCodec: Codec<UnlockRequest> = {
-  typeName: "v3lockpb.UnlockRequest",
-  create: createUnlockRequest,
-  decode: decodeUnlockRequest,
-  sizeOf: sizeOfUnlockRequest,
-  write: writeUnlockRequest,
-  encode: encodeUnlockRequest,
-};
+export const UnlockRequestCodec: Codec<UnlockRequest> = /* @__PURE__ */ defineCodec("v3lockpb.UnlockRequest", createUnlockRequest, readUnlockRequest, sizeOfUnlockRequest, writeUnlockRequest);
 
 export interface UnlockResponse {
   header: ResponseHeader | undefined;
@@ -275,11 +254,4 @@ export function encodeUnlockResponse(message: UnlockResponse): Uint8Array {
   return buf;
 }
 
-export const UnlockResponseCodec: Codec<UnlockResponse> = {
-  typeName: "v3lockpb.UnlockResponse",
-  create: createUnlockResponse,
-  decode: decodeUnlockResponse,
-  sizeOf: sizeOfUnlockResponse,
-  write: writeUnlockResponse,
-  encode: encodeUnlockResponse,
-};
+export const UnlockResponseCodec: Codec<UnlockResponse> = /* @__PURE__ */ defineCodec("v3lockpb.UnlockResponse", createUnlockResponse, readUnlockResponse, sizeOfUnlockResponse, writeUnlockResponse);
