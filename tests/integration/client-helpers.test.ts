@@ -3,6 +3,8 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
+  AlarmAction,
+  AlarmType,
   DELETE,
   KEEP,
   type Leadership,
@@ -93,6 +95,28 @@ test("the client's helpers", async (t) => {
     const failedFlush = () => direct.put("k", "", { lease: "1" });
     await assert.rejects(stopDuring(failedFlush), { reason: "leaseNotFound" });
     assert.deepEqual([await direct.count(), reports], [0, []]);
+  });
+
+  await run("run resolves if close cancels a request of its callback", async (t) => {
+    const etcd = await clientOf(t, clientUrl);
+    const body = ({ signal }: Leadership<string>) => Promise.all([etcd.get("k", { signal }), etcd.close()]);
+    await etcd.election("e").run("a", body);
+  });
+
+  await run("close revokes a lease whose grant is in flight", async (t) => {
+    const etcd = await clientOf(t, clientUrl);
+    await Promise.all([assert.rejects(etcd.session()), etcd.close()]);
+    assert.deepEqual(await direct.leases.list(), []);
+  });
+
+  await run("a registration reports the loss of its lease, and an alarm that blocks it", async () => {
+    await using registration = await direct.register("k", "1");
+    const { leader: memberId } = await direct.maintenance.status();
+    await direct.raw.maintenance.alarm({ action: AlarmAction.ACTIVATE, alarm: AlarmType.NOSPACE, memberId });
+    await direct.leases.revoke((await direct.get("k"))!.leaseId!);
+    await until(() => /LeaseLostError/.test(reports.join()) && /space exceeded/.test(reports.join()));
+    await direct.maintenance.disarm({ memberId, type: "NOSPACE" });
+    await until(() => registration.isRegistered);
   });
 
   await run("a key without a lease under a lock's name is an error, not an endless wait", async () => {
@@ -259,7 +283,9 @@ test("the client's helpers", async (t) => {
 
   await run("a cache reports an invalid value, keeps the last valid one, and goes on", async () => {
     await direct.txn().put("a", "1").put("b", "2").commit();
-    using cache = await direct.json().cache({ onChange: (_, keys) => assert.notEqual(keys.join(), "a") });
+    using cache = await direct
+      .json()
+      .cache({ onChange: async (_, keys) => assert.notEqual(keys.join(), "a") });
     await direct.txn().put("a", "3").put("b", "invalid").commit();
     const { revision } = await direct.put("c", "4");
     await until(() => cache.revision === revision);

@@ -46,8 +46,8 @@ export interface CommonOptions {
   /** Adds the voting members' advertised URLs to the endpoints this often. Default: never. */
   readonly discoveryIntervalMs?: number | undefined;
   /**
-   * Receives the errors that no promise can report: a lost session, lock or leadership, an invalid
-   * value in a cache, and the error that has ended a cache or a registration. Default: prints a
+   * Receives the errors that no promise can report: a lost lease, an invalid value in a cache, and
+   * an error that blocks or ends a cache, a registration or a campaign. Default: prints a
    * warning with `console.warn`.
    */
   readonly onError?: ((error: unknown) => void) | undefined;
@@ -166,11 +166,13 @@ export function createEtcd(
   defaultChannel: (endpoint: string) => Channel,
   { tracer, intercept = (channel) => channel }: ClientHooks = {},
 ): Etcd {
-  const { timeoutMs = TIMEOUT_MS, channel = defaultChannel, discoveryIntervalMs } = options;
+  const { timeoutMs = TIMEOUT_MS, channel = defaultChannel, discoveryIntervalMs, onFailedAttempt } = options;
   const client = new RpcClient({
     ...options,
     endpoints,
     channel: (endpoint) => intercept(channel(endpoint)),
+    // An exception of the callback must not replace the outcome of a request.
+    onFailedAttempt: onFailedAttempt && ((failure) => queueMicrotask(() => onFailedAttempt(failure))),
     tracer,
     timeoutMs,
     loginTimeoutMs: timeoutMs,

@@ -113,6 +113,8 @@ export async function bundle(entries: readonly { path: string; out: string }[], 
     // Names are kept for readable stack traces. Less text makes the start faster.
     minifyWhitespace: true,
     minifySyntax: true,
+    // Node prints the whole line of an uncaught exception.
+    lineLimit: 200,
     sourcemap: "linked",
     sourcesContent: false,
     metafile: true,

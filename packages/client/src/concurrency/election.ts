@@ -153,7 +153,8 @@ function leaderOf<V>(keyspace: Keyspace<V>, [encoded]: RangeResponse["kvs"]): En
   return keyspace.entry(pair);
 }
 
-/** `fetch` rejects with the reason of a signal, and Node's functions with an `AbortError`. */
-function isAbortOf(signal: AbortSignal, error: unknown): boolean {
-  return signal.aborted && (error === signal.reason || (error as Error | undefined)?.name === "AbortError");
+/** `fetch` rejects with the reason of a signal. Others wrap it, or throw an `AbortError`. */
+function isAbortOf({ aborted, reason }: AbortSignal, error: unknown): boolean {
+  const { name, cause } = Object(error) as Partial<Error>;
+  return aborted && (error === reason || cause === reason || name === "AbortError");
 }

@@ -186,15 +186,15 @@ export class Cache<V> implements Iterable<Entry<V>> {
   private notify(keys: readonly string[]): void {
     if (this.signal.aborted) return;
     this.wasStale = this.isStale;
-    this.callBack(this.options.onChange ?? noop, this, keys);
+    void this.callBack(this.options.onChange ?? noop, this, keys);
   }
 
-  private callBack<Arguments extends unknown[]>(
-    callback: (...args: Arguments) => void,
+  private async callBack<Arguments extends unknown[]>(
+    callback: (...args: Arguments) => unknown,
     ...args: Arguments
-  ): void {
+  ): Promise<void> {
     try {
-      callback(...args);
+      await callback(...args);
     } catch (error) {
       this.keyspace.client.report(error);
     }

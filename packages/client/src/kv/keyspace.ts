@@ -153,7 +153,7 @@ export class Keyspace<V> {
       const leaseId = pair.lease === 0n ? undefined : formatLeaseId(pair.lease);
       return { key, value, fullKey, createRevision, modRevision, version, leaseId };
     } catch (error) {
-      throw new InvalidValueError(key, modRevision, error);
+      throw new InvalidValueError(key, modRevision, error, this.prefix);
     }
   }
 

@@ -117,7 +117,7 @@ class Attempt {
   private async operationOf({ key, put, keepsLease }: Write): Promise<RequestOp> {
     if (put === undefined) return { case: "requestDeleteRange", value: createDeleteRangeRequest({ key }) };
     // The server rejects the request to keep the lease of an absent key.
-    put.ignoreLease = keepsLease && (await this.read(key)) !== undefined;
+    put.ignoreLease = keepsLease && (put.ignoreLease || (await this.read(key)) !== undefined);
     return { case: "requestPut", value: put };
   }
 

@@ -43,9 +43,9 @@ export class InvalidValueError extends Error {
   /** The revision that wrote the value. */
   readonly revision: number;
 
-  constructor(key: string, revision: number, cause: unknown) {
+  constructor(key: string, revision: number, cause: unknown, namespace = "") {
     const detail = errorMessage(cause);
-    super(`invalid value of ${JSON.stringify(key)} at revision ${revision}: ${detail}`, { cause });
+    super(`invalid value of ${JSON.stringify(namespace + key)} at revision ${revision}: ${detail}`, { cause });
     this.key = key;
     this.revision = revision;
   }

@@ -97,13 +97,15 @@ export class Registration<V> {
 
   private async register(sessions: SessionRegistry, ttlSeconds: number | undefined): Promise<void> {
     // A failed request is no reason to give up a live lease.
-    if (this.session?.signal.aborted !== false)
+    if (this.session?.signal.aborted !== false) {
       this.session = await sessions.open({ ttlSeconds, signal: this.signal });
+      sessions.reportLoss(this.session);
+    }
     const { session } = this;
     try {
       while (!this.signal.aborted) await this.reconcile(session);
     } catch (error) {
-      if (isError(error, "leaseNotFound")) session.keepAlive.stop();
+      if (isError(error, "leaseNotFound")) session.keepAlive.lose("has expired or was revoked");
       if (!session.signal.aborted) throw error;
     } finally {
       if (this.signal.aborted || (session.signal.aborted && session !== this.owner)) void session.close();

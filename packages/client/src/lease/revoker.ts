@@ -9,6 +9,7 @@ import { isRecoverable } from "../rpc/recovery.ts";
 import { isError, RequestError } from "../rpc/request-error.ts";
 import type { RpcClient } from "../rpc/rpc-client.ts";
 import { backoffMs, sleep } from "../runtime/timers.ts";
+import { formatLeaseId } from "./lease-id.ts";
 
 const TIMEOUT_MS = 5000;
 /** Further leases are left to expire. */
@@ -57,9 +58,22 @@ export class Revoker {
   }
 
   private send(id: bigint): Promise<RequestError | undefined> {
-    return this.client.invoke(LeaseService.methods.leaseRevoke, { id }, { timeoutMs: TIMEOUT_MS }).then(
+    const { client } = this;
+    return client.invoke(LeaseService.methods.leaseRevoke, { id }, { timeoutMs: TIMEOUT_MS }).then(
       () => undefined,
-      (error) => (error instanceof RequestError ? error : undefined),
+      (error: unknown) => {
+        if (!(error instanceof RequestError)) return undefined;
+        const isAbandoned = !(
+          isError(error, "leaseNotFound") ||
+          client.closed.aborted ||
+          this.mustRepeat(error)
+        );
+        if (isAbandoned)
+          client.report(
+            new Error(`lease ${formatLeaseId(id)} is left to expire: ${error.message}`, { cause: error }),
+          );
+        return error;
+      },
     );
   }
 

@@ -4,7 +4,7 @@ import { assert } from "@etcd-ts/base";
 import { LeaseService } from "@etcd-ts/proto";
 import { isError, RequestError } from "../rpc/request-error.ts";
 import type { RequestOptions, RpcClient } from "../rpc/rpc-client.ts";
-import { nowMs, onAbort, sleep } from "../runtime/timers.ts";
+import { childController, nowMs, onAbort, sleep } from "../runtime/timers.ts";
 import { type KeepAlive, keepGranted, LeaseLostError } from "./keep-alive.ts";
 import { formatLeaseId, type Lease } from "./lease-id.ts";
 import { Revoker } from "./revoker.ts";
@@ -73,13 +73,24 @@ export class SessionRegistry {
   private readonly revoker: Revoker;
   private readonly client: RpcClient;
   private readonly sessions = new Set<Session>();
+  private readonly openings = new Set<Promise<Session>>();
 
   constructor(client: RpcClient) {
     this.client = client;
     this.revoker = new Revoker(client);
   }
 
-  async open(options: SessionOptions): Promise<Session> {
+  open(options: SessionOptions): Promise<Session> {
+    const wait = childController(options.signal, this.client.draining);
+    const opening = this.create({ ...options, signal: wait.signal }).finally(() => {
+      this.openings.delete(opening);
+      wait.abort();
+    });
+    this.openings.add(opening);
+    return opening;
+  }
+
+  private async create(options: SessionOptions): Promise<Session> {
     const sentMs = nowMs();
     const grant = await this.grant(options.ttlSeconds ?? TTL_SECONDS, options);
     const revoke = () => this.revoker.revoke(grant.id);
@@ -112,7 +123,7 @@ export class SessionRegistry {
     });
   }
 
-  /** For a session or lock that the application holds, and whose signal it may not observe. */
+  /** For a session whose signal the application may not observe. */
   reportLoss({ signal }: Session): void {
     onAbort(signal, () => {
       if (signal.reason instanceof LeaseLostError) this.client.report(signal.reason);
@@ -128,6 +139,8 @@ export class SessionRegistry {
   /** Ends all sessions, but releases no lock whose holder may still work. */
   async close(): Promise<void> {
     assert(this.client.draining.aborted, "no lock is acquired any more, and every holder was told");
+    // A canceled grant is revoked, which needs the connection.
+    await Promise.allSettled(this.openings);
     // A callback's session ends with its release, or with its loss.
     for (const { holder, signal } of this.sessions)
       if (holder === "callback") await sleep(Number.POSITIVE_INFINITY, signal);

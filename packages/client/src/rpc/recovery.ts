@@ -3,7 +3,7 @@
 import { errorMessage } from "@etcd-ts/base";
 import { Code } from "@etcd-ts/proto";
 import { backoffMs, nowMs, sleep, waitFor } from "../runtime/timers.ts";
-import { type ErrorName, RequestError } from "./request-error.ts";
+import { type ErrorName, isError, RequestError } from "./request-error.ts";
 import { isTransient } from "./retry-policy.ts";
 import type { RpcClient } from "./rpc-client.ts";
 import { startWait, type WaitOptions } from "./time-budget.ts";
@@ -39,12 +39,18 @@ export async function repeatUntilAborted(
   attempt: () => Promise<void>,
   isExpected: (error: unknown) => boolean,
 ): Promise<void> {
+  let wasBlocked = false;
   for (let failures = 0; !signal.aborted; failures++) {
     const startMs = nowMs();
     try {
       await attempt();
+      wasBlocked = false;
     } catch (error) {
       if (!(signal.aborted || isExpected(error) || isRecoverable(client, error))) throw error;
+      // Unlike an outage, an alarm lasts until somebody learns of it.
+      const isBlocked = isError(error, "noSpace") || isError(error, "corrupt");
+      if (isBlocked && !wasBlocked) client.report(error);
+      wasBlocked = isBlocked;
     }
     if (nowMs() - startMs > STABLE_MS) failures = 0;
     await sleep(backoffMs(failures), signal);
