@@ -114,7 +114,7 @@ export function watch<V>(keyspace: Keyspace<V>, options: WatchOptions): Watcher<
     });
     ready = header.then(noop);
     ready.catch(noop); // the loop throws the same error
-    return changesAfter(keyspace, range, header, { ...options, signal }, position);
+    return changesAfter(keyspace, range, header, { ...options, signal, avoidsGaps: true }, position);
   });
   return {
     ...subscription,
@@ -162,10 +162,16 @@ async function* changesAfter<V>(
   keyspace: Keyspace<V>,
   range: Partial<WatchCreateRequest>,
   header: ResponseHeader | Promise<ResponseHeader>,
-  options: WatchOptions,
+  options: WatchOptions & { readonly avoidsGaps?: boolean },
   position: Position = { revision: undefined },
 ): AsyncGenerator<Iterable<Change<V>>> {
-  const { signal, eventType, includePrevious = false, progressIntervalMs = PROGRESS_INTERVAL_MS } = options;
+  const {
+    signal,
+    eventType,
+    includePrevious = false,
+    avoidsGaps,
+    progressIntervalMs = PROGRESS_INTERVAL_MS,
+  } = options;
   const observed = await header;
   const request = {
     ...range,
@@ -175,7 +181,12 @@ async function* changesAfter<V>(
     fragment: true, // otherwise upstream sends up to 1,000 revisions in one message
     filters: eventType === undefined ? [] : [eventType === "put" ? FilterType.NODELETE : FilterType.NOPUT],
   };
-  const source = new ResumableWatch(keyspace.client, request, { signal, observed, progressIntervalMs });
+  const source = new ResumableWatch(keyspace.client, request, {
+    signal,
+    observed,
+    progressIntervalMs,
+    avoidsGaps,
+  });
   for await (const response of source.responses()) {
     throwIfCanceled(response);
     yield groupByRevision(keyspace, response, options, position);

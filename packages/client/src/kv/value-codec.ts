@@ -45,7 +45,9 @@ export class InvalidValueError extends Error {
 
   constructor(key: string, revision: number, cause: unknown, namespace = "") {
     const detail = errorMessage(cause);
-    super(`invalid value of ${JSON.stringify(namespace + key)} at revision ${revision}: ${detail}`, { cause });
+    super(`invalid value of ${JSON.stringify(namespace + key)} at revision ${revision}: ${detail}`, {
+      cause,
+    });
     this.key = key;
     this.revision = revision;
   }

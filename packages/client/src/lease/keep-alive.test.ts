@@ -4,7 +4,8 @@ import { type TestContext, test } from "node:test";
 import { GrpcServer, LocalChannel } from "@etcd-ts/grpc";
 import { ClusterService, createResponseHeader, ERRORS, LeaseService } from "@etcd-ts/proto";
 import { RpcClient } from "../rpc/rpc-client.ts";
-import { KeepAlive, LeaseLostError } from "./keep-alive.ts";
+import { nowMs } from "../runtime/timers.ts";
+import { KeepAlive, keepGranted, LeaseLostError } from "./keep-alive.ts";
 
 const { memberList } = ClusterService.methods;
 const { leaseKeepAlive } = LeaseService.methods;
@@ -28,14 +29,13 @@ function setUp(t: TestContext, quorumTerm: number | undefined) {
   }));
   const client = new RpcClient({ endpoints: ["a"], channel: () => new LocalChannel(server) });
   t.after(() => client.close());
-  /** Resolves with "renewed", or with the reason of the loss. */
-  const keep = (remainingMs: number) =>
-    new Promise((resolve) => {
-      const options = { remainingMs, renewAtOnce: true, onRenewal: () => resolve("renewed") };
-      const { signal } = new KeepAlive(client, 1n, options);
-      void once(signal, "abort").then(() => resolve(signal.reason));
-    });
-  return { counts, keep };
+  /** Resolves with the reason of the loss. A renewal that counts delays that by an hour. */
+  const keep = async (remainingMs: number) => {
+    const { signal } = new KeepAlive(client, 1n, remainingMs);
+    await once(signal, "abort");
+    return signal.reason;
+  };
+  return { client, counts, keep };
 }
 
 test("a renewal by a leader without a quorum does not extend the deadline", async (t) => {
@@ -47,7 +47,8 @@ test("a renewal from an earlier term than the quorum's does not extend the deadl
 });
 
 test("the renewals of many leases share one quorum probe", async (t) => {
-  const { counts, keep } = setUp(t, 2);
-  for (let i = 0; i < 100; i++) assert.equal(await keep(3_600_000), "renewed");
+  const { client, counts } = setUp(t, 2);
+  // A grant of half a TTL ago is renewed at once.
+  for (let i = 0; i < 100; i++) await keepGranted(client, { id: 1n, ttl: 3600 }, nowMs() - 1_800_000);
   assert.equal(counts.probes, 1);
 });

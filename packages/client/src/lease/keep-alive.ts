@@ -44,15 +44,6 @@ export class LeaseLostError extends Error {
   }
 }
 
-export interface KeepAliveOptions {
-  /** How long the lease certainly lasts from now. If unknown: the limit for the first renewal. */
-  readonly remainingMs: number;
-  readonly renewAtOnce?: boolean;
-  /** Sends no quorum probes, so the signal can abort after the lease has expired. */
-  readonly skipsProbes?: boolean;
-  readonly onRenewal?: (response: LeaseKeepAliveResponse) => void;
-}
-
 interface Renewal {
   readonly response: LeaseKeepAliveResponse;
   /** The lease lasts for the response's TTL from this moment on the monotonic clock. */
@@ -76,12 +67,13 @@ export class KeepAlive {
   private cancelTimer = noop;
   private lastError: unknown;
 
-  constructor(client: RpcClient, id: bigint, options: KeepAliveOptions) {
+  /** `remainingMs`: how long the lease certainly lasts from now. */
+  constructor(client: RpcClient, id: bigint, remainingMs: number) {
     this.id = id;
     this.controller = childController(client.closed);
-    this.extend(nowMs(), options.remainingMs);
+    this.extend(nowMs(), remainingMs);
     onAbort(this.controller.signal, () => this.cancelTimer());
-    void this.renewUntilStopped(client, options);
+    void this.renewUntilStopped(client, remainingMs);
   }
 
   /** Reading it checks the deadline, because no timer fires while the event loop is blocked. */
@@ -101,26 +93,20 @@ export class KeepAlive {
     this.stop(new LeaseLostError(formatLeaseId(this.id), detail, cause));
   }
 
-  private async renewUntilStopped(client: RpcClient, options: KeepAliveOptions): Promise<void> {
+  private async renewUntilStopped(client: RpcClient, remainingMs: number): Promise<void> {
     const { signal } = this.controller;
     const { id } = this;
-    let intervalMs = options.remainingMs / 3;
-    if (!options.renewAtOnce) await sleep(intervalMs, signal);
+    let intervalMs = remainingMs / 3;
+    await sleep(intervalMs, signal);
     for (let failures = 0, sentMs = 0; !this.signal.aborted; ) {
       // Upstream's proxy can pass the late response to a failed renewal on to the next one.
-      if (failures === 0 || options.skipsProbes) sentMs = nowMs();
+      if (failures === 0) sentMs = nowMs();
       try {
         const call = { signal, timeoutMs: Math.min(intervalMs, RENEWAL_TIMEOUT_MS_MAX) };
-        const { response, fromMs } = await renew(
-          client,
-          id,
-          options.skipsProbes ? undefined : intervalMs * 3,
-          call,
-        );
+        const { response, fromMs } = await renew(client, id, intervalMs * 3, call);
         if (response.ttl <= 0) this.lose("has expired or was revoked");
         if (signal.aborted) return;
         this.extend(Math.min(sentMs, fromMs), response.ttl * 1000);
-        options.onRenewal?.(response);
         intervalMs = (response.ttl * 1000) / 3;
         failures = 0;
         await sleep(sentMs + intervalMs - nowMs(), signal);
@@ -160,22 +146,19 @@ export async function keepGranted(
       throw new LeaseLostError(formatLeaseId(id), "expired before its first renewal");
     fromMs = renewal.fromMs;
   }
-  return new KeepAlive(client, id, { remainingMs: fromMs + ttl * 1000 - nowMs() });
+  return new KeepAlive(client, id, fromMs + ttl * 1000 - nowMs());
 }
 
-/** Without `ttlMs`, trusts the response and sends no probe. */
 async function renew(
   client: RpcClient,
   id: bigint,
-  ttlMs: number | undefined,
+  ttlMs: number,
   options: RequestOptions,
 ): Promise<Renewal> {
   const sentMs = nowMs();
-  const send = () => client.invoke(LeaseService.methods.leaseKeepAlive, { id }, options);
-  if (ttlMs === undefined) return { response: await send(), fromMs: sentMs };
   const { timeoutMs = RENEWAL_TIMEOUT_MS_MAX, signal } = options;
   const probe = probeQuorum(client, { ageMsMax: ttlMs * PROBE_AGE_TTL_FRACTION, timeoutMs });
-  const response = await send();
+  const response = await client.invoke(LeaseService.methods.leaseKeepAlive, { id }, options);
   if (response.ttl <= 0) return { response, fromMs: sentMs };
   await waitFor(probe, Number.POSITIVE_INFINITY, signal);
   signal?.throwIfAborted();

@@ -4,8 +4,8 @@
  * it is closed after its last call.
  */
 
-import type { Channel, ChannelCall, ChannelCallOptions, ChannelListener } from "./channel.ts";
-import { type CallKind, Link } from "./link.ts";
+import type { Channel, ChannelCall, ChannelCallOptions } from "./channel.ts";
+import { type CallKind, Link, type LinkListener } from "./link.ts";
 
 export class EndpointPool {
   endpoints: readonly string[];
@@ -37,7 +37,7 @@ export class EndpointPool {
   open(
     endpoint: string,
     path: string,
-    listener: ChannelListener,
+    listener: LinkListener,
     options: ChannelCallOptions,
     kind: CallKind,
   ): ChannelCall {

@@ -23,7 +23,11 @@ interface OpenCall {
   readonly startMs: number;
   call: ChannelCall | undefined;
   isMoved: boolean;
+  readonly move: () => void;
 }
+
+/** `onMove` is called, perhaps repeatedly, instead of ending the call with {@link MOVED}. */
+export type LinkListener = ChannelListener & { readonly onMove?: (() => void) | undefined };
 
 export class Link {
   readonly endpoint: string;
@@ -53,8 +57,9 @@ export class Link {
     return [...this.calls].some(isMovable);
   }
 
-  open(path: string, listener: ChannelListener, options: ChannelCallOptions, kind: CallKind): ChannelCall {
-    const open: OpenCall = { kind, startMs: nowMs(), call: undefined, isMoved: false };
+  open(path: string, listener: LinkListener, options: ChannelCallOptions, kind: CallKind): ChannelCall {
+    const move = listener.onMove ?? (() => open.call?.stop());
+    const open: OpenCall = { kind, startMs: nowMs(), call: undefined, isMoved: false, move };
     this.calls.add(open);
     if (kind === "stream") this.streams++;
     const tracker: ChannelListener = {
@@ -91,7 +96,7 @@ export class Link {
     for (const [i, open] of calls.entries()) {
       if (i > 0 && i % MOVES_PER_TURN === 0) await sleep(0);
       open.isMoved = true;
-      if (this.calls.has(open)) open.call?.stop();
+      if (this.calls.has(open)) open.move();
     }
   }
 }

@@ -18,11 +18,11 @@ import {
 } from "@etcd-ts/proto";
 import { backoffMs, childController, noop, nowMs, onAbort, sleep, waitFor } from "../runtime/timers.ts";
 import type { AttemptObserver, CallTracer } from "./call-trace.ts";
-import type { Channel, ChannelCall, ChannelListener } from "./channel.ts";
+import type { Channel, ChannelCall } from "./channel.ts";
 import { QueuedStream } from "./client-stream.ts";
 import { type Credentials, RotatingCredentials } from "./credentials.ts";
 import { EndpointPool } from "./endpoint-pool.ts";
-import { MOVED } from "./link.ts";
+import { type LinkListener, MOVED } from "./link.ts";
 import { MemberMonitor } from "./member-monitor.ts";
 import { CLIENT_CLOSED, isError, type Outcome, RequestError } from "./request-error.ts";
 import { completeMessage, type PartialMessage } from "./request-message.ts";
@@ -58,6 +58,8 @@ export interface CallOptions extends RequestOptions {
    * that could not be sent still waits for a connection.
    */
   readonly isSingleAttempt?: boolean | undefined;
+  /** @internal Called when the client leaves the member, instead of ending the call. */
+  readonly onMove?: (() => void) | undefined;
 }
 
 /** `onAttempt` is set while the call is traced. */
@@ -422,7 +424,7 @@ export class RpcClient {
     endpoint: string,
     method: Method,
     exchange: Exchange,
-    { signal, metadata: extra, endpoint: pinned, onAttempt }: TracedOptions,
+    { signal, metadata: extra, endpoint: pinned, onAttempt, onMove }: TracedOptions,
     timeoutMs: number,
     requireLeader: boolean,
   ): Promise<RequestError | undefined> {
@@ -437,7 +439,8 @@ export class RpcClient {
       let call: ChannelCall | undefined;
       const unsubscribe = signal === undefined ? noop : onAbort(signal, () => call?.stop());
       const restoresCodes = this.options.requireLeader === true;
-      const listener: ChannelListener = {
+      const listener: LinkListener = {
+        onMove,
         onMessage(message) {
           exchange.onMessage(message);
           if (!exchange.endsAtResponse) return;

@@ -96,6 +96,22 @@ test("a watch moves from a stalled member to a healthy one, and keeps its positi
   assert.deepEqual(b.starts, [11]);
 });
 
+test("a watch that avoids gaps stays with a stalled member until its position is past a compaction", async (t) => {
+  const { a, b, client } = setUp(t);
+  const responses = new ResumableWatch(client, { key }, { avoidsGaps: true }).responses();
+  const next = responses.next();
+  await once(a, "watch");
+  a.isStalled = b.isCompacted = true;
+  await b.reads(6);
+  assert.deepEqual([client.pool.current, b.starts], ["b", []]);
+  b.isCompacted = false;
+  a.lastWatch!.send(encodeWatchResponse(createWatchResponse({ header: { ...header, revision: 20 } })));
+  await next;
+  responses.next().catch(noop);
+  await once(b, "watch");
+  assert.deepEqual(b.starts, [21]);
+});
+
 test("a watch leaves an endpoint that was removed from the pool", async (t) => {
   const { b, client, watch } = setUp(t);
   await watch();

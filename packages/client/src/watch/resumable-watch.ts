@@ -23,7 +23,7 @@ import {
 } from "@etcd-ts/proto";
 import type { QueuedStream } from "../rpc/client-stream.ts";
 import { PROBE_INTERVAL_MS } from "../rpc/member-monitor.ts";
-import { RequestError } from "../rpc/request-error.ts";
+import { isError, RequestError } from "../rpc/request-error.ts";
 import { isTransient } from "../rpc/retry-policy.ts";
 import type { RpcClient } from "../rpc/rpc-client.ts";
 import { tinyRange } from "../rpc/tiny-range.ts";
@@ -54,6 +54,11 @@ export interface ResumableWatchOptions {
   readonly signal?: AbortSignal | undefined;
   /** Requests progress after this much silence, so that compaction does not overtake the watch. */
   readonly progressIntervalMs?: number | undefined;
+  /**
+   * Keeps the stream at a failing member while the others have compacted the watch's position.
+   * For an owner that cannot recover from a gap by reading again.
+   */
+  readonly avoidsGaps?: boolean | undefined;
   /** How often the watch is checked for `onStale`. Default: 5000. */
   readonly probeIntervalMs?: number | undefined;
   /** The header of an earlier read. If set, a rollback behind it throws a {@link WatchGapError}. */
@@ -70,7 +75,7 @@ export interface ResumableWatchOptions {
 
 export const PROGRESS_INTERVAL_MS = 5000;
 /** The ID in the response to a progress request. */
-const NO_WATCH_ID = -1n;
+export const NO_WATCH_ID = -1n;
 const CREATE_TIMEOUT_MS = 10_000;
 /** A half-duplex transport has no pings. Reopening the stream is its only liveness check. */
 const HALF_DUPLEX_IDLE_MS = 30_000;
@@ -127,7 +132,22 @@ export class ResumableWatch {
     for (let failures = 0, logins = 0; ; failures++) {
       if (this.failure) throw this.failure;
       const { token } = client;
-      const stream = client.stream(WatchService.methods.watch, { metadata: METADATA, signal });
+      let revision: number | undefined;
+      // A member that only pauses still delivers every event on its stream, whatever is compacted
+      // meanwhile. The new member is asked once for each position of the watch.
+      const moveUnlessCompacted = (): void => {
+        if (revision === this.nextRevision) return;
+        revision = this.nextRevision;
+        client
+          .unary(
+            KVService.methods.range,
+            { ...tinyRange(request.key), revision },
+            { timeoutMs: CREATE_TIMEOUT_MS },
+          )
+          .then(stream.cancel, (error) => isError(error, "compacted") || stream.cancel());
+      };
+      const onMove = this.options.avoidsGaps ? moveUnlessCompacted : undefined;
+      const stream = client.stream(WatchService.methods.watch, { metadata: METADATA, signal, onMove });
       this.stream = stream;
       this.unanswered = undefined;
       const monitoring = childController(signal, client.closed);

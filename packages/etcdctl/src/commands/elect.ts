@@ -3,10 +3,12 @@
  * leader.
  */
 
+import { HERE } from "@etcd-ts/base";
 import { errorText, WaitQueue } from "@etcd-ts/client";
 import { type Command, CommandError, command, EXIT_ERROR } from "@etcd-ts/command-line";
 import { ERRORS, EtcdError } from "@etcd-ts/proto";
 import { wordBytes } from "../input/word-bytes.ts";
+import { logLine } from "../session/client-log.ts";
 import { Interruption, whileOwning } from "../session/ownership.ts";
 import { action, type Session } from "../session/session.ts";
 import { badArguments } from "./arguments.ts";
@@ -47,7 +49,9 @@ async function observe(session: Session, name: string): Promise<void> {
   } catch (error) {
     if (interruption?.signal.aborted) return;
     const isLoginMissing = error instanceof EtcdError && error.row === ERRORS.userEmpty;
-    throw new CommandError(EXIT_ERROR, isLoginMissing ? errorText(error) : "elect: observer lost");
+    if (isLoginMissing) throw new CommandError(EXIT_ERROR, errorText(error));
+    logLine(HERE, "warn", "etcd-client", "cannot observe the election", { error: errorText(error) });
+    throw new CommandError(EXIT_ERROR, "elect: observer lost");
   }
 }
 

@@ -1,8 +1,7 @@
 /** `lease grant|revoke|timetolive|list|keep-alive` */
 
-import { once } from "node:events";
-import { MILLISECOND } from "@etcd-ts/base";
-import { type Client, errorText, KeepAlive } from "@etcd-ts/client";
+import { errorMessage, MILLISECOND } from "@etcd-ts/base";
+import { backoffMs, type Client, errorText, nowMs, sleep } from "@etcd-ts/client";
 import {
   type Command,
   CommandError,
@@ -12,17 +11,23 @@ import {
   parseFlagValue,
 } from "@etcd-ts/command-line";
 import {
+  type LeaseKeepAliveResponse,
   LeaseRevokeResponseCodec,
   LeaseService,
   type ResponseHeader,
   ResponseHeaderCodec,
 } from "@etcd-ts/proto";
+import { writeInBackground } from "../output/background-write.ts";
 import { field, headerFields, hexId, idField } from "../output/fields.ts";
 import { type Json, jsonText } from "../output/go-json.ts";
-import { headerOutput, type Printable } from "../output/printable.ts";
-import { quoted, type Text } from "../output/text.ts";
+import { headerOutput, type Printable, render } from "../output/printable.ts";
+import { quoted, type Text, textBytes } from "../output/text.ts";
 import { action, EXIT_BAD_CONNECTION, type Session } from "../session/session.ts";
 import { badArguments, leaseId } from "./arguments.ts";
+
+/** The time for the first renewal if `--dial-timeout` is 0. */
+const FIRST_RENEWAL_MS = 5000;
+const RENEWAL_TIMEOUT_MS_MIN = 1000;
 
 const badConnection = (text: string) => new CommandError(EXIT_BAD_CONNECTION, text);
 
@@ -169,16 +174,42 @@ const keepAliveCommand = command({
     const id = leaseId(args[0]!);
     const client = await session.client();
     if (session.flags.once) return keepAliveOnce(session, client, id);
-    const { signal } = new KeepAlive(client, id, {
-      remainingMs: Math.max(session.flags["dial-timeout"] / MILLISECOND, 0) + 1000,
-      renewAtOnce: true,
-      skipsProbes: true, // it guards nothing, and prints every renewal as upstream's does
-      onRenewal: (renewal) => printRenewal(session, renewal),
-    });
-    if (!signal.aborted) await once(signal, "abort");
+    const dialMs = session.flags["dial-timeout"] / MILLISECOND;
+    let renewal = await renewBefore(nowMs() + (dialMs > 0 ? dialMs + 1000 : FIRST_RENEWAL_MS), client, id);
+    let printing: Promise<void> | undefined;
+    while (renewal.ttl > 0) {
+      const ttlMs = renewal.ttl * 1000;
+      const deadlineMs = nowMs() + ttlMs;
+      // Renewals go on, unreported, while nobody reads the output.
+      printing ??= writeInBackground(
+        textBytes([render(renewalOutput(session, renewal), session.format)]),
+      ).then(() => {
+        printing = undefined;
+      });
+      await sleep(ttlMs / 3);
+      renewal = await renewBefore(deadlineMs, client, id);
+    }
+    await printing;
     if (session.format === "simple") process.stdout.write(`lease ${hexId(id)} expired or revoked.\n`);
   }),
 });
+
+/**
+ * Tries at least once. At the deadline, the state of the lease is unknown: another client may renew
+ * it, and a new leader restarts its TTL.
+ */
+async function renewBefore(deadlineMs: number, client: Client, id: bigint): Promise<LeaseKeepAliveResponse> {
+  for (let failures = 0; ; failures++) {
+    const timeoutMs = Math.max(deadlineMs - nowMs(), RENEWAL_TIMEOUT_MS_MIN);
+    try {
+      return await client.unary(LeaseService.methods.leaseKeepAlive, { id }, { timeoutMs });
+    } catch (error) {
+      await sleep(Math.min(backoffMs(failures), deadlineMs - nowMs()));
+      if (nowMs() >= deadlineMs)
+        throw badConnection(`lease ${hexId(id)} could not be renewed in time (${errorMessage(error)})`);
+    }
+  }
+}
 
 /** Waits as long as it takes until a member can renew the lease. */
 async function keepAliveOnce(session: Session, client: Client, id: bigint): Promise<void> {
@@ -188,25 +219,16 @@ async function keepAliveOnce(session: Session, client: Client, id: bigint): Prom
       throw badConnection(errorText(error));
     });
   if (renewal.ttl <= 0) throw badConnection("etcdserver: requested lease not found");
-  printRenewal(session, renewal);
+  session.print(renewalOutput(session, renewal));
 }
 
-function printRenewal(
-  session: Session,
-  {
+function renewalOutput({ hex }: Session, { header, id, ttl }: LeaseKeepAliveResponse): Printable {
+  return leaseOutput(
     header,
-    id,
-    ttl,
-  }: { readonly header: ResponseHeader | undefined; readonly id: bigint; readonly ttl: number },
-): void {
-  session.print(
-    leaseOutput(
-      header,
-      session.hex,
-      [`lease ${hexId(id)} keepalived with TTL(${ttl})\n`],
-      `${idField("ID", id, session.hex)}${field("TTL", ttl)}`,
-      { ID: id, TTL: ttl },
-    ),
+    hex,
+    [`lease ${hexId(id)} keepalived with TTL(${ttl})\n`],
+    `${idField("ID", id, hex)}${field("TTL", ttl)}`,
+    { ID: id, TTL: ttl },
   );
 }
 

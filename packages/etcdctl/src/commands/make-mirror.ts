@@ -4,7 +4,7 @@
  */
 
 import { setInterval as every } from "node:timers";
-import { type Client, errorText, ResumableWatch } from "@etcd-ts/client";
+import { backoffMs, type Client, errorText, isRead, isTransient, RequestError, sleep } from "@etcd-ts/client";
 import {
   type Command,
   CommandError,
@@ -22,9 +22,11 @@ import {
   EventType,
   type KeyValue,
   KVService,
+  type Method,
   type RequestOp,
 } from "@etcd-ts/proto";
 import { wordBytes } from "../input/word-bytes.ts";
+import { BufferedWatch } from "../session/buffered-watch.ts";
 import { action, Session } from "../session/session.ts";
 import { badArguments, keyRange } from "./arguments.ts";
 
@@ -96,7 +98,7 @@ export const makeMirrorCommand: Command = command({
   }),
 });
 
-/** The `--dest-…` flags take the place of the global ones, and SRV discovery does not apply. */
+/** The `--dest-…` flags replace the global ones. The source's token and discovery do not apply. */
 export function destinationOf({ invocation, flags }: MirrorSession): Session {
   return new Session<unknown>({
     ...invocation,
@@ -108,6 +110,7 @@ export function destinationOf({ invocation, flags }: MirrorSession): Session {
       "insecure-transport": flags["dest-insecure-transport"],
       user: flags["dest-user"],
       password: flags["dest-password"],
+      "auth-jwt-token": "",
       "discovery-srv": "",
     },
     given: {
@@ -131,7 +134,7 @@ class Mirror {
     this.prefix = session.flags.prefix;
     this.targetPrefix = session.flags["no-dest-prefix"] ? "" : session.flags["dest-prefix"] || this.prefix;
     this.startRevision = session.flags.rev;
-    this.opsMax = Math.max(1, session.flags["max-txn-ops"]);
+    this.opsMax = session.flags["max-txn-ops"] || Number.POSITIVE_INFINITY;
     this.source = source;
     this.target = target;
   }
@@ -143,11 +146,11 @@ class Mirror {
       ? await this.copyBase().finally(() => this.progress.end())
       : this.startRevision - 1;
     const range = keyRange([this.prefix], { prefix: true, fromKey: false });
-    const watching = new ResumableWatch(this.source, { ...range, startRevision: copiedAt + 1 });
-    for await (const { events, canceled, compactRevision, cancelReason } of watching.responses()) {
+    const watching = new BufferedWatch(this.source, { ...range, startRevision: copiedAt + 1 });
+    await watching.forEach(async ({ events, canceled, compactRevision, cancelReason }) => {
       if (canceled) throw new Error(compactRevision > 0 ? ERRORS.compacted.message : cancelReason);
       await this.apply(events);
-    }
+    });
   }
 
   /** Copies all keys at one revision. Returns the revision. */
@@ -158,12 +161,12 @@ class Mirror {
     let total = 0;
     for (;;) {
       const request = { ...range, key, revision, limit: PAGE_KEYS };
-      const { header, kvs, more, count } = await this.source.unary(KVService.methods.range, request);
+      const { header, kvs, more, count } = await call(this.source, KVService.methods.range, request);
       revision ||= header?.revision ?? 0;
       total ||= count;
       const keyValues = kvs.map((keyValue) => decodeKeyValue(keyValue));
       for (const keyValue of keyValues) {
-        await this.put(keyValue);
+        await this.commit([this.operation(EventType.PUT, keyValue)]);
         this.progress.show(this.copied, total);
       }
       if (!more) return revision;
@@ -171,29 +174,22 @@ class Mirror {
     }
   }
 
-  private async put(keyValue: KeyValue): Promise<void> {
-    await this.target.unary(KVService.methods.put, {
-      key: this.targetKey(keyValue.key),
-      value: keyValue.value,
-    });
-    this.copied++;
-  }
-
   /** Writes the changes of a revision in one txn, or in several if they exceed its limit. */
   private async apply(events: readonly Uint8Array[]): Promise<void> {
-    let operations: RequestOp[] = [];
+    // A revision can change a key twice, but a txn cannot. The last change decides.
+    const operations = new Map<string, RequestOp>();
     let revision = 0;
     for (const bytes of events) {
       const { type, kv } = decodeEvent(bytes);
       const keyValue = decodeKeyValue(kv!);
-      if (keyValue.modRevision !== revision || operations.length >= this.opsMax) {
-        await this.commit(operations);
-        operations = [];
+      if (keyValue.modRevision !== revision || operations.size >= this.opsMax) {
+        await this.commit([...operations.values()]);
+        operations.clear();
       }
       revision = keyValue.modRevision;
-      operations.push(this.operation(type, keyValue));
+      operations.set(Buffer.from(keyValue.key).toString("latin1"), this.operation(type, keyValue));
     }
-    await this.commit(operations);
+    await this.commit([...operations.values()]);
   }
 
   private operation(type: EventType, { key, value }: KeyValue): RequestOp {
@@ -204,13 +200,48 @@ class Mirror {
   }
 
   private async commit(operations: RequestOp[]): Promise<void> {
-    if (operations.length === 0) return;
-    await this.target.unary(KVService.methods.txn, { success: operations });
+    const [first] = operations;
+    if (first === undefined) return;
+    try {
+      // The largest value that a put can hold does not fit into a txn.
+      if (operations.length === 1 && first.case === "requestPut")
+        await call(this.target, KVService.methods.put, first.value);
+      else await call(this.target, KVService.methods.txn, { success: operations });
+    } catch (error) {
+      // One small request can delete keys of any total size.
+      const isTooLarge = error instanceof RequestError && error.reason === "tooLarge";
+      if (operations.length === 1 || !isTooLarge) throw error;
+      const half = operations.length >> 1;
+      await this.commit(operations.slice(0, half));
+      return this.commit(operations.slice(half));
+    }
     this.copied += operations.length;
   }
 
   private targetKey(key: Uint8Array): Uint8Array {
     const rest = key.subarray(wordBytes(this.prefix).length);
     return Buffer.concat([wordBytes(this.targetPrefix), rest]);
+  }
+}
+
+/**
+ * Waits out an outage. A write with an unknown outcome is not repeated: its first attempt could
+ * still be applied after a later revision, and leave an old value in the mirror.
+ */
+async function call<Request, Response>(
+  client: Client,
+  method: Method<Request, Response>,
+  request: Partial<Request>,
+): Promise<Response> {
+  // A member without a leader then rejects a write, which proves that it was not applied.
+  const metadata = isRead(method) ? undefined : { hasleader: "true" };
+  for (let failures = 0; ; failures++) {
+    try {
+      return await client.unary(method, request, { metadata });
+    } catch (error) {
+      if (!(error instanceof RequestError && isTransient(error) && error.outcome === "not-applied"))
+        throw error;
+    }
+    await sleep(backoffMs(failures));
   }
 }

@@ -3,20 +3,17 @@
  * often belongs to the loop around the call.
  */
 
-import { spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { accessSync, constants } from "node:fs";
+import { getSystemErrorMap } from "node:util";
 import { ignoringSignals } from "@etcd-ts/command-line";
+import { ProcessTree } from "./process-tree.ts";
 
 /** Undefined for exit status 0. Otherwise the reason in Go's words, and the exit code. */
 export interface ProgramFailure {
   readonly text: string;
   readonly exitCode: number;
 }
-
-const REASONS: Readonly<Record<string, string>> = {
-  ENOENT: "no such file or directory",
-  EACCES: "permission denied",
-};
 
 /** Signals by the names that Go gives them. */
 const SIGNALS: Readonly<Partial<Record<NodeJS.Signals, string>>> = {
@@ -39,52 +36,72 @@ const IGNORED_SIGNALS = ["SIGUSR2", "SIGALRM", "SIGVTALRM", "SIGPROF", "SIGIO", 
 
 /**
  * With `stop`, the program runs under a lock, and signals do not end etcdctl before it. When `stop`
- * aborts, the program gets SIGTERM, and SIGKILL 5 seconds later.
+ * aborts, the program and its descendants get SIGTERM, and SIGKILL 5 seconds later. After any signal,
+ * this also waits for the descendants.
  */
-export function runUserProgram(
+export async function runUserProgram(
   words: readonly string[],
   variables: Readonly<Record<string, string>>,
   stop?: AbortSignal,
 ): Promise<ProgramFailure | undefined> {
-  const [program, ...args] = isFound(words[0]!) ? ignoringSignals(words) : words;
+  const path = findProgram(words[0]!);
+  const [program, ...args] = path === undefined ? words : ignoringSignals(words);
+  let child: ChildProcess;
+  let tree: ProcessTree | undefined;
   if (stop !== undefined) {
-    for (const signal of FORWARDED_SIGNALS) process.on(signal, () => child.kill(signal));
+    for (const signal of FORWARDED_SIGNALS) process.on(signal, () => tree?.kill(signal));
+    // A terminal sends these to the whole tree, and the workers of a shell can outlive it.
+    for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => tree?.scan());
     for (const signal of IGNORED_SIGNALS) process.on(signal, () => {});
   }
-  const child = spawn(program!, args, {
-    stdio: ["ignore", "inherit", "inherit"],
-    env: { ...process.env, ...variables },
-  });
+  try {
+    child = spawn(program!, args, {
+      stdio: ["ignore", "inherit", "inherit"],
+      env: { ...process.env, ...variables },
+    });
+  } catch (error) {
+    // Node emits a few errors and throws the others, such as that for too large an environment.
+    return startFailure(words[0]!, path, error as Error);
+  }
+  tree = new ProcessTree(child);
   const terminate = () => {
-    child.kill("SIGTERM");
-    setTimeout(() => child.kill("SIGKILL"), KILL_DELAY_MS).unref();
+    tree.kill("SIGTERM");
+    setTimeout(() => tree.kill("SIGKILL"), KILL_DELAY_MS).unref();
   };
   stop?.addEventListener("abort", terminate);
-  child.once("close", () => stop?.removeEventListener("abort", terminate));
-  return new Promise((resolve) => {
-    child.once("error", (error: NodeJS.ErrnoException) => {
-      const reason = REASONS[error.code ?? ""] ?? error.message;
-      const isPath = program!.includes("/");
-      const text = isPath
-        ? `fork/exec ${program}: ${reason}`
-        : `exec: ${JSON.stringify(program)}: executable file not found in $PATH`;
-      resolve({ text, exitCode: 1 });
-    });
+  const failure = await new Promise<ProgramFailure | undefined>((resolve) => {
+    child.once("error", (error) => resolve(startFailure(words[0]!, path, error)));
     child.once("exit", (code, signal) => {
       if (code === 0) return resolve(undefined);
       if (signal === null) return resolve({ text: `exit status ${code}`, exitCode: code! });
       resolve({ text: `signal: ${SIGNALS[signal] ?? signal}`, exitCode: EXIT_BY_SIGNAL });
     });
   });
+  await tree.descendantsEnded();
+  stop?.removeEventListener("abort", terminate);
+  return failure;
+}
+
+function startFailure(
+  program: string,
+  path: string | undefined,
+  error: NodeJS.ErrnoException,
+): ProgramFailure {
+  const reason = getSystemErrorMap().get(error.errno ?? 0)?.[1] ?? error.message;
+  const text =
+    path !== undefined || program.includes("/")
+      ? `fork/exec ${path ?? program}: ${reason}`
+      : `exec: ${JSON.stringify(program)}: executable file not found in $PATH`;
+  return { text, exitCode: 1 };
 }
 
 /** Without this check, a shell would report in its own words that there is no such program. */
-function isFound(program: string): boolean {
+function findProgram(program: string): string | undefined {
   const path = process.env.PATH ?? "";
   const places = program.includes("/")
     ? [program]
     : path.split(":").map((directory) => `${directory}/${program}`);
-  return places.some((place) => {
+  return places.find((place) => {
     try {
       accessSync(place, constants.X_OK);
       return true;

@@ -3,7 +3,7 @@
  * standard input.
  */
 
-import { errorText, ResumableWatch } from "@etcd-ts/client";
+import { errorText } from "@etcd-ts/client";
 import {
   type Command,
   CommandError,
@@ -26,10 +26,12 @@ import {
 import { EXIT_BAD_INPUT, EXIT_INTERRUPTED } from "../exit-codes.ts";
 import { nextLine } from "../input/lines.ts";
 import { splitWords } from "../input/words.ts";
+import { writeInBackground } from "../output/background-write.ts";
 import { headerFields, keyValueFields } from "../output/fields.ts";
 import { jsonText, messageJson } from "../output/go-json.ts";
-import { messageFormats, type Printable } from "../output/printable.ts";
-import { quoted, type Text } from "../output/text.ts";
+import { messageFormats, type Printable, render } from "../output/printable.ts";
+import { quoted, type Text, textBytes } from "../output/text.ts";
+import { BufferedWatch } from "../session/buffered-watch.ts";
 import { action, type Session } from "../session/session.ts";
 import { badArguments, keyRange } from "./arguments.ts";
 import { keyValueLines } from "./get.ts";
@@ -106,28 +108,29 @@ function keysFrom([key, end]: readonly string[]): readonly [string, string | und
   return [keyVariable, endVariable || undefined];
 }
 
-async function watchingOf(session: Session, { request }: WatchPlan): Promise<ResumableWatch> {
-  return new ResumableWatch(await session.client(), request);
+async function watchingOf(session: Session, { request }: WatchPlan): Promise<BufferedWatch> {
+  return new BufferedWatch(await session.client(), request);
 }
 
 /** Ends when the server cancels the watch. */
-async function follow(session: Session, watching: ResumableWatch, program: readonly string[]): Promise<void> {
+async function follow(session: Session, watching: BufferedWatch, program: readonly string[]): Promise<void> {
   try {
-    for await (const response of watching.responses()) {
-      show(session, response);
+    await watching.forEach(async (response) => {
+      await show(session, response, program.length > 0);
       if (program.length > 0) await runForEach(response, program);
-    }
+    });
   } catch (error) {
     if (error instanceof CommandError) throw error;
-    show(session, createWatchResponse({ canceled: true, cancelReason: errorText(error) }));
+    await show(session, createWatchResponse({ canceled: true, cancelReason: errorText(error) }));
   }
 }
 
-function show(session: Session, response: WatchResponse): void {
+function show(session: Session, response: WatchResponse, hasChildren = false): Promise<void> {
   if (response.canceled) process.stderr.write(`watch was canceled (${cancelText(response)})\n`);
-  else if (response.events.length === 0)
-    process.stdout.write(`progress notify: ${response.header?.revision ?? 0}\n`);
-  session.print(watchOutput(response, session.hex));
+  const isProgress = !response.canceled && response.events.length === 0;
+  const progress = isProgress ? `progress notify: ${response.header?.revision ?? 0}\n` : "";
+  const output = render(watchOutput(response, session.hex), session.format);
+  return writeInBackground(textBytes([progress, output]), hasChildren);
 }
 
 function cancelText({ cancelReason, compactRevision }: WatchResponse): string {
@@ -204,7 +207,7 @@ const LINE_COMMANDS: Program = {
 
 async function watchLines(session: Session): Promise<void> {
   await session.client(); // a user without access is not prompted
-  const watches: ResumableWatch[] = [];
+  const watches: BufferedWatch[] = [];
   const failed = new Promise<never>((_, reject) => {
     const start = async (words: readonly string[], line: string) => {
       const plan = planOfLine(words, line);
@@ -232,7 +235,7 @@ function planOfLine(words: readonly string[], line: string): WatchPlan | undefin
 }
 
 async function readLines(
-  watches: readonly ResumableWatch[],
+  watches: readonly BufferedWatch[],
   start: (words: readonly string[], line: string) => Promise<void>,
 ): Promise<never> {
   for (;;) {

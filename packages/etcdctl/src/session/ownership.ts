@@ -4,9 +4,11 @@
  */
 
 import { once } from "node:events";
+import { errorMessage, HERE } from "@etcd-ts/base";
 import { type Client, errorText, keepGranted, nowMs, WaitQueue } from "@etcd-ts/client";
 import { CommandError, EXIT_ERROR } from "@etcd-ts/command-line";
 import { KVService, LeaseService, type RangeResponse } from "@etcd-ts/proto";
+import { logLine } from "./client-log.ts";
 
 interface Claim {
   readonly name: Uint8Array;
@@ -34,7 +36,12 @@ export async function whileOwning(
     .catch(fail);
   const { signal, came } = new Interruption(); // before the grant, there is nothing to clean up
   const expired = new CommandError(EXIT_ERROR, expiredText);
-  const lost = once(lease.signal, "abort").then(() => Promise.reject(expired));
+  const lost = once(lease.signal, "abort").then(() => {
+    // Upstream's text does not tell an outage from a revocation.
+    const { message, cause } = lease.signal.reason as Error;
+    if (cause !== undefined) logLine(HERE, "warn", "etcd-client", message, { error: errorMessage(cause) });
+    throw expired;
+  });
   const queue = new WaitQueue(client, name);
   let hasJoined = false;
   try {

@@ -17,3 +17,13 @@ test("with secure discovery, the discovered servers need a certificate for the d
   assert.equal(serverName(sessionOf(true)), undefined);
   assert.equal(serverName(destinationOf(sessionOf(false))), undefined);
 });
+
+test("make-mirror does not use the source's token for the destination", async () => {
+  const given = { "auth-jwt-token": "secret", "dest-user": "name:password" };
+  const flags = { ...defaultsOf({ ...GLOBAL_FLAGS, ...MIRROR_FLAGS }), ...given };
+  const source = new Session<typeof flags>({ args: [], flags, given: new Set(), behindDashes: undefined });
+  const destination = destinationOf(source);
+  assert.deepEqual(await destination.credentials(), { user: "name", password: "password" });
+  assert.equal((await destination.connect(["localhost:1"])).token, undefined);
+  destination.close();
+});
