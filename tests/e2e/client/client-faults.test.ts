@@ -176,7 +176,7 @@ async function lockScenarios(t: TestContext, program: string, etcdctl: string): 
     ]);
     const body = `const lock = await etcd.lock("blocked", { ttlSeconds: 4 });
       (await import("node:child_process")).execFileSync(${JSON.stringify(etcdctl)}, ${args});
-      console.log(lock.signal.aborted, (await etcd.txn().check(lock).put("a", "").commit()).succeeded);
+      console.log(lock.signal.aborted, await etcd.put("a", "", { guard: lock }).then(() => true, () => false));
       await etcd.close();`;
     assert.equal(await runProgram(member, body), "true false\n");
   });
