@@ -70,7 +70,7 @@ export class Applications {
     }
     for (const client of await connectAll("cache")) {
       this.spawn(client, this.watch(client));
-      this.spawn(client, this.mirror(client));
+      this.spawn(client, this.cache(client));
     }
     const services = await connectAll("service");
     for (const [i, client] of services.entries()) {
@@ -177,7 +177,7 @@ export class Applications {
     }
   }
 
-  private async mirror({ etcd, path, name }: Client): Promise<never> {
+  private async cache({ etcd, path, name }: Client): Promise<never> {
     const onFresh = this.history.track(path, "mirror", name);
     const mirror = await etcd.cache({ prefix: FEED_PREFIX });
     for (;;) {
