@@ -331,8 +331,8 @@ test("the client's helpers", async (t) => {
     );
   });
 
-  await run("a watch's revision follows the loop, and advances while its keys are quiet", async () => {
-    using watch = direct.watch({ key: "k", progressIntervalMs: 10 });
+  await run("a watch's revision follows the loop, and advances while its keys are quiet", async (t) => {
+    using watch = (await clientOf(t, clientUrl, { probeIntervalMs: 200 })).watch({ key: "k" });
     await watch.ready;
     const [first, second] = [await direct.put("k", "1"), await direct.put("k", "2")];
     assert.equal(watch.revision, first.revision - 1);

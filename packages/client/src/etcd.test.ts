@@ -115,9 +115,11 @@ test("a failed revocation is repeated after close has returned", async (t) => {
 });
 
 test("a watch is current only within three intervals of a read, even before a timer fires", (t) => {
-  const { client } = setUp(t).etcd.keyspace;
+  const { server } = setUp(t);
   const start = (observedAtMs: number, probeIntervalMs: number) => {
-    const watch = new ResumableWatch(client, {}, { observedAtMs, probeIntervalMs, onStale: noop });
+    const etcd = createClient({ channel: () => new LocalChannel(server), probeIntervalMs });
+    t.after(() => etcd.close());
+    const watch = new ResumableWatch(etcd.keyspace.client, {}, { observedAtMs, onStale: noop });
     watch.responses().next().catch(noop);
     return watch;
   };
@@ -174,7 +176,8 @@ test("failover reaches a healthy member behind a leaderless and an unreachable o
   const { code, message } = ERRORS.noLeader;
   leaderless.addUnary(KVService.methods.range.path, (call) => call.fail(code, message));
   const channels = [new LocalChannel(leaderless), channelTo("no port"), new LocalChannel(setUp(t).server)];
-  await using etcd = createClient({ endpoints: "0,1,2", channel: (index) => channels[Number(index)]! });
+  const channel = (index: string) => channels[Number(index)]!;
+  await using etcd = createClient({ endpoints: "0,1,2", keepEndpointOrder: true, channel });
   assert.equal(await etcd.count(), 0);
 });
 

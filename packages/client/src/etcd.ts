@@ -14,6 +14,7 @@ import { type RawApi, rawApi } from "./rpc/raw-api.ts";
 import type { Provider } from "./rpc/rotating-secret.ts";
 import { type FailedAttempt, RpcClient } from "./rpc/rpc-client.ts";
 import {
+  BOOLEAN,
   checkOptions,
   DURATION,
   FUNCTION,
@@ -28,10 +29,12 @@ import { Store } from "./store.ts";
 /** The options that every transport accepts. */
 export interface CommonOptions {
   /**
-   * Client URLs or `host:port`, as an array or separated by commas. The client uses the first, and
-   * moves on when it fails. Default: `127.0.0.1:2379`; in a browser, the origin of the page.
+   * Client URLs or `host:port`, as an array or separated by commas. The client picks one at
+   * random, and moves on when it fails. Default: `127.0.0.1:2379`; in a browser, the page's origin.
    */
   readonly endpoints?: string | readonly string[] | undefined;
+  /** Starts with the first endpoint, such as a member on the same machine. Default: false. */
+  readonly keepEndpointOrder?: boolean | undefined;
   /**
    * The client logs in with these, and again whenever its token becomes invalid. A function is
    * called for each login, so the password can change.
@@ -51,6 +54,12 @@ export interface CommonOptions {
    * warning with `console.warn`.
    */
   readonly onError?: ((error: unknown) => void) | undefined;
+  /**
+   * How often a client with open watches or calls checks its member and the cluster's revision.
+   * The times to leave a member and to report staleness scale with it. It must be well above the
+   * latency of a read. Default: 5000.
+   */
+  readonly probeIntervalMs?: number | undefined;
   /** Called for each failed attempt of a request, for logging. */
   readonly onFailedAttempt?: ((failure: FailedAttempt) => void) | undefined;
   /** Replaces the transport, for example with `gateway()`. */
@@ -69,12 +78,14 @@ const ENDPOINTS: Rule = [
 
 export const COMMON_RULES: Rules = {
   endpoints: ENDPOINTS,
+  keepEndpointOrder: BOOLEAN,
   credentials: [`${CREDENTIALS[0]} or a function`, (v) => CREDENTIALS[1](v) || FUNCTION[1](v)],
   token: ["printable ASCII text", (v) => typeof v === "string" && /^[ -~]+$/.test(v)],
   timeoutMs: DURATION,
   maxRequestBytes: POSITIVE,
   discoveryIntervalMs: DURATION,
   onError: FUNCTION,
+  probeIntervalMs: POSITIVE,
   onFailedAttempt: FUNCTION,
   channel: FUNCTION,
 };
@@ -179,6 +190,7 @@ export function createEtcd(
     requireLeader: true,
     rejectsWithAbortReason: true,
   });
+  if (!options.keepEndpointOrder) client.pool.startAtRandom();
   const etcd = new Etcd(client);
   if (discoveryIntervalMs !== undefined) void discoverEndpoints(etcd, discoveryIntervalMs);
   return etcd;

@@ -20,4 +20,4 @@ export { errorText, isUnsent } from "./rpc/request-error.ts";
 export { callKind, isMemberFault, isRead, isTransient } from "./rpc/retry-policy.ts";
 export { RpcClient } from "./rpc/rpc-client.ts";
 export { backoffMs, nowMs, onAbort, sleep, startTimer } from "./runtime/timers.ts";
-export { NO_WATCH_ID, PROGRESS_INTERVAL_MS, ResumableWatch } from "./watch/resumable-watch.ts";
+export { NO_WATCH_ID, ResumableWatch } from "./watch/resumable-watch.ts";

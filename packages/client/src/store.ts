@@ -46,7 +46,6 @@ import {
   BOOLEAN,
   check,
   checkOptions,
-  DURATION,
   FUNCTION,
   KEY,
   oneOf,
@@ -81,7 +80,6 @@ const FOLLOW_RULES = {
   includePrevious: BOOLEAN,
   signal: SIGNAL,
   onInvalid: FUNCTION,
-  progressIntervalMs: DURATION,
 };
 const WATCH_RULES = {
   ...FOLLOW_RULES,

@@ -114,6 +114,8 @@ async function createClients(flags: GrpcProxyFlags, transport: Transport, logger
   if (endpoints.length === 0) throw new Error("etcdclient: no available endpoints");
   const connect = () => new Client({ endpoints, transport, maxRequestBytes: sendBytesMax(flags) });
   const [unary, watches, streams] = [connect(), connect(), connect()];
+  // Proxies share one list of endpoints. Their watches do not all load the first one.
+  for (const { pool } of [watches, streams]) pool.startAtRandom();
   const intervalMs = timerMs(flags["endpoints-auto-sync-interval"]);
   const usesTls = endpoints.some((it) => splitEndpoint(it, transport.tlsByDefault ?? false)[0].endsWith("s"));
   if (intervalMs > 0)

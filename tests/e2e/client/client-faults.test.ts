@@ -64,8 +64,8 @@ async function watchScenarios(t: TestContext, program: string): Promise<void> {
   });
 
   await t.test("2: a write during a disconnection before the first event is delivered", async (t) => {
-    const { etcd, direct, whileDisconnected } = await proxied(t, member);
-    const watch = etcd.watch({ key: "2", progressIntervalMs: 5 });
+    const { etcd, direct, whileDisconnected } = await proxied(t, member, { probeIntervalMs: 200 });
+    const watch = etcd.watch({ key: "2" });
     await watch.ready;
     for (const value of ["a", "b", "c"]) {
       const change = next(watch);
@@ -77,10 +77,10 @@ async function watchScenarios(t: TestContext, program: string): Promise<void> {
   });
 
   await t.test("3: progress carries a quiet watch past a compaction; a real gap is reported", async (t) => {
-    const { etcd, direct, whileDisconnected } = await proxied(t, member);
+    const { etcd, direct, whileDisconnected } = await proxied(t, member, { probeIntervalMs: 200 });
     const { revision: first } = await direct.put("elsewhere", "");
     const request = { key: Buffer.from("3"), startRevision: first };
-    const quiet = new ResumableWatch(etcd.keyspace.client, request, { progressIntervalMs: 10 }).responses();
+    const quiet = new ResumableWatch(etcd.keyspace.client, request, { requestsProgress: true }).responses();
     const { revision } = await direct.put("elsewhere", "");
     while ((await next(quiet)).header!.revision < revision);
     await whileDisconnected(() => direct.maintenance.compact(revision).then(() => direct.put("3", "a")));

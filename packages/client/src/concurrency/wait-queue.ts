@@ -27,20 +27,13 @@ import { comparison } from "../kv/comparison.ts";
 import { type ByteRange, prefixEnd } from "../kv/keyspace.ts";
 import type { RpcClient } from "../rpc/rpc-client.ts";
 import { backoffMs, childController, nowMs, sleep } from "../runtime/timers.ts";
-import {
-  PROGRESS_INTERVAL_MS,
-  ResumableWatch,
-  throwIfCanceled,
-  WatchGapError,
-} from "../watch/resumable-watch.ts";
+import { ResumableWatch, throwIfCanceled, WatchGapError } from "../watch/resumable-watch.ts";
 
 /** A contender's key. */
 export interface Ticket {
   readonly key: Uint8Array;
   readonly createRevision: number;
 }
-
-const REREAD_INTERVAL_MS = 5000;
 
 export class WaitQueue {
   /** Reads the key of the owner. */
@@ -99,7 +92,7 @@ export class WaitQueue {
       // A watch can stall behind a proxy. A waiter that missed its turn would block all later ones.
       await Promise.race([
         this.waitForDeletion(ahead.key, header!, wait.signal),
-        this.pollForDeletion(ahead, wait.signal),
+        this.pollForDeletion(ahead, header!, wait.signal),
       ]).finally(() => wait.abort());
     }
   }
@@ -154,9 +147,13 @@ export class WaitQueue {
     return this.client.persist(KVService.methods.range, request, signal);
   }
 
-  private async pollForDeletion(ticket: Ticket, signal: AbortSignal): Promise<void> {
-    do await sleep(REREAD_INTERVAL_MS, signal, this.client.closed);
-    while (!signal.aborted && (await this.confirm(ticket, signal)) !== undefined);
+  /** Reads the key again after each of the client's probes that does not rule out a change. */
+  private async pollForDeletion(ticket: Ticket, since: ResponseHeader, signal: AbortSignal): Promise<void> {
+    for (let seen: ResponseHeader | undefined = since; seen !== undefined; ) {
+      const probe = await this.client.monitor.nextRead(ticket.key, signal);
+      if (signal.aborted) return;
+      if (!(probe && isSameState(probe.header, seen))) seen = (await this.confirm(ticket, signal))?.header;
+    }
   }
 
   /** Returns false after a gap. */
@@ -177,7 +174,7 @@ export class WaitQueue {
     signal: AbortSignal | undefined,
   ): AsyncGenerator<Event & { readonly header: ResponseHeader | undefined }> {
     const request = { ...range, startRevision: observed.revision + 1 };
-    const options = { signal, observed, progressIntervalMs: PROGRESS_INTERVAL_MS };
+    const options = { signal, observed, requestsProgress: true };
     try {
       for await (const response of new ResumableWatch(this.client, request, options).responses()) {
         throwIfCanceled(response);
@@ -187,4 +184,9 @@ export class WaitQueue {
       if (!(error instanceof WatchGapError)) throw error;
     }
   }
+}
+
+/** A restored cluster can reach the same revision with other keys, but hardly in the same term. */
+function isSameState(a: ResponseHeader, b: ResponseHeader): boolean {
+  return a.revision === b.revision && a.raftTerm === b.raftTerm && a.clusterId === b.clusterId;
 }

@@ -5,12 +5,7 @@ import { decodeEvent, decodeKeyValue, EventType, type KeyValue, type WatchRespon
 import { startTask } from "../rpc/recovery.ts";
 import type { WaitOptions } from "../rpc/time-budget.ts";
 import { childController, noop, nowMs } from "../runtime/timers.ts";
-import {
-  PROGRESS_INTERVAL_MS,
-  ResumableWatch,
-  throwIfCanceled,
-  WatchGapError,
-} from "../watch/resumable-watch.ts";
+import { ResumableWatch, throwIfCanceled, WatchGapError } from "../watch/resumable-watch.ts";
 import type { ByteRange, Entry, KeyRange, Keyspace } from "./keyspace.ts";
 import { readPages } from "./listing.ts";
 import type { InvalidValueError } from "./value-codec.ts";
@@ -128,7 +123,7 @@ export class Cache<V> implements Iterable<Entry<V>> {
     this.appliedRevision = observed.revision;
     const request = { ...range, startRevision: observed.revision + 1, progressNotify: true, fragment: true };
     const onStale = () => this.maybeNotify([]);
-    const options = { signal, observed, observedAtMs, onStale, progressIntervalMs: PROGRESS_INTERVAL_MS };
+    const options = { signal, observed, observedAtMs, onStale };
     const following = this.follow(new ResumableWatch(keyspace.client, request, options));
     this.notify([...keys]);
     this.onLoaded();

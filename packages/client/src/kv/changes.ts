@@ -11,13 +11,7 @@ import {
 } from "@etcd-ts/proto";
 import { isRecoverable } from "../rpc/recovery.ts";
 import { backoffMs, noop, sleep } from "../runtime/timers.ts";
-import {
-  currentHeader,
-  PROGRESS_INTERVAL_MS,
-  ResumableWatch,
-  throwIfCanceled,
-  WatchGapError,
-} from "../watch/resumable-watch.ts";
+import { currentHeader, ResumableWatch, throwIfCanceled, WatchGapError } from "../watch/resumable-watch.ts";
 import { type Subscription, subscribe } from "../watch/subscription.ts";
 import type { Entry, Key, KeyRange, Keyspace } from "./keyspace.ts";
 import { readPages } from "./listing.ts";
@@ -35,8 +29,6 @@ export interface FollowOptions extends KeyRange {
   readonly signal?: AbortSignal | undefined;
   /** Receives invalid values, which are then skipped. By default they throw. */
   readonly onInvalid?: ((error: InvalidValueError) => void) | undefined;
-  /** How often a quiet watch updates its resume position, to outlast compaction. Default: 5000. */
-  readonly progressIntervalMs?: number | undefined;
 }
 
 /** The options of `watch`. */
@@ -165,13 +157,7 @@ async function* changesAfter<V>(
   options: WatchOptions & { readonly avoidsGaps?: boolean },
   position: Position = { revision: undefined },
 ): AsyncGenerator<Iterable<Change<V>>> {
-  const {
-    signal,
-    eventType,
-    includePrevious = false,
-    avoidsGaps,
-    progressIntervalMs = PROGRESS_INTERVAL_MS,
-  } = options;
+  const { signal, eventType, includePrevious = false, avoidsGaps } = options;
   const observed = await header;
   const request = {
     ...range,
@@ -184,7 +170,7 @@ async function* changesAfter<V>(
   const source = new ResumableWatch(keyspace.client, request, {
     signal,
     observed,
-    progressIntervalMs,
+    requestsProgress: true,
     avoidsGaps,
   });
   for await (const response of source.responses()) {

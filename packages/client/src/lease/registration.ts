@@ -10,12 +10,7 @@ import type { Key, Keyspace } from "../kv/keyspace.ts";
 import { startTask } from "../rpc/recovery.ts";
 import { isError } from "../rpc/request-error.ts";
 import { backoffMs, childController, noop, onAbort, sleep, waitFor } from "../runtime/timers.ts";
-import {
-  PROGRESS_INTERVAL_MS,
-  ResumableWatch,
-  throwIfCanceled,
-  WatchGapError,
-} from "../watch/resumable-watch.ts";
+import { ResumableWatch, throwIfCanceled, WatchGapError } from "../watch/resumable-watch.ts";
 import { LeaseLostError } from "./keep-alive.ts";
 import type { Session, SessionOptions, SessionRegistry } from "./session.ts";
 
@@ -151,7 +146,7 @@ export class Registration<V> {
     const { signal } = wait;
     this.wake = () => wait.abort();
     const request = { key: this.key, startRevision: observed.revision + 1 };
-    const options = { signal, observed, progressIntervalMs: PROGRESS_INTERVAL_MS };
+    const options = { signal, observed, requestsProgress: true };
     try {
       for await (const response of new ResumableWatch(this.keyspace.client, request, options).responses()) {
         throwIfCanceled(response);

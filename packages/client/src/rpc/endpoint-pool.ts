@@ -10,6 +10,8 @@ import { type CallKind, Link, type LinkListener } from "./link.ts";
 export class EndpointPool {
   endpoints: readonly string[];
   private index = 0;
+  /** Where a round of attempts at all endpoints begins. */
+  private firstIndex = 0;
   private readonly active = new Map<string, Link>();
   private readonly retired = new Set<Link>();
   private readonly createChannel: (endpoint: string) => Channel;
@@ -79,6 +81,12 @@ export class EndpointPool {
     if (this.endpoints.includes(endpoint)) this.index = this.endpoints.indexOf(endpoint);
   }
 
+  /** Begins at a random endpoint, so that clients with the same list spread over the members. */
+  startAtRandom(): void {
+    this.firstIndex = Math.floor(Math.random() * this.endpoints.length);
+    this.index = this.firstIndex;
+  }
+
   /** Has the member probed soon. */
   suspect(endpoint: string): void {
     const link = this.active.get(endpoint);
@@ -105,7 +113,7 @@ export class EndpointPool {
     }
     if (isReady(endpoint)) this.leave(endpoint);
     else this.advanceFrom(endpoint);
-    return this.index === 0;
+    return this.index === this.firstIndex % this.endpoints.length;
   }
 
   replace(endpoints: readonly string[]): void {

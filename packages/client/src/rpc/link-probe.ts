@@ -7,7 +7,6 @@
 import {
   ClusterService,
   Code,
-  createResponseHeader,
   HealthService,
   KVService,
   type Method,
@@ -22,12 +21,18 @@ import { tinyRange } from "./tiny-range.ts";
 /** `unreachable`: connecting has failed. `unknown`: the result says nothing about the member. */
 export type Verdict = "served" | "rejected" | "timeout" | "unreachable" | "unknown";
 
+/** Makes a probe read a key, because only the header of such a read has the cluster's revision. */
+export interface HeaderRequest {
+  readonly key: Uint8Array;
+  onHeader(header: ResponseHeader): void;
+}
+
 const { memberList } = ClusterService.methods;
 const { range } = KVService.methods;
 
 export class LinkProbe {
-  /** Set if the last probe read a key, as it does behind a gRPC proxy. Empty if that failed. */
-  header: ResponseHeader | undefined;
+  /** Whether the connection is known to end at a member, and not at a gRPC proxy. */
+  isDirect = false;
   private readonly link: Link;
   /** Set if listing the members proves nothing with this token. */
   private needsRange: { readonly token: string | undefined } | undefined;
@@ -36,24 +41,27 @@ export class LinkProbe {
     this.link = link;
   }
 
-  async run(token: string | undefined, timeoutMs: number): Promise<Verdict> {
+  async run(token: string | undefined, timeoutMs: number, wanted?: HeaderRequest): Promise<Verdict> {
     const anonymous = ["hasleader", "true"];
     const metadata = token === undefined ? anonymous : [...anonymous, "token", token];
-    if (this.needsRange === undefined || this.needsRange.token !== token) {
+    const key = wanted?.key;
+    const mayList = this.needsRange === undefined || this.needsRange.token !== token;
+    if (mayList && !(key && this.isDirect)) {
       const list = await this.send(memberList, { linearizable: true }, metadata, timeoutMs);
-      // A gRPC proxy responds by itself, without a term.
-      if (!(list instanceof RequestError) && list.header?.raftTerm) {
-        this.header = undefined;
-        return "served";
-      }
       if (list instanceof RequestError && isFailure(list)) return this.verdictOf(list);
-      this.needsRange = { token };
+      // A gRPC proxy responds by itself, without a term.
+      if (list instanceof RequestError || !list.header?.raftTerm) this.needsRange = { token };
+      else {
+        this.isDirect = true;
+        if (key === undefined) return "served";
+      }
     }
-    let read = await this.send(range, tinyRange(), metadata, timeoutMs);
+    let read = await this.send(range, tinyRange(key), metadata, timeoutMs);
     if (read instanceof RequestError && read.errorName === "invalidAuthToken")
-      read = await this.send(range, tinyRange(), anonymous, timeoutMs);
-    this.header = read instanceof RequestError ? createResponseHeader() : read.header;
-    return read instanceof RequestError ? this.verdictOf(read) : "served";
+      read = await this.send(range, tinyRange(key), anonymous, timeoutMs);
+    if (read instanceof RequestError) return this.verdictOf(read);
+    if (read.header !== undefined) wanted?.onHeader(read.header);
+    return "served";
   }
 
   /** Whether the connection carries any response to a request that needs no quorum. */

@@ -153,7 +153,11 @@ test("a connection error names every endpoint and its cause", async (t) => {
   const closing = createServer((socket) => socket.resume().end());
   await once(closing.listen(0, "127.0.0.1"), "listening");
   const endpoint = `http://127.0.0.1:${(closing.address() as AddressInfo).port}`;
-  const etcd = createClient({ endpoints: ["127.0.0.1:1", endpoint], timeoutMs: 1000 });
+  const etcd = createClient({
+    endpoints: ["127.0.0.1:1", endpoint],
+    keepEndpointOrder: true,
+    timeoutMs: 1000,
+  });
   t.after(() => etcd.close().then(() => closing.close()));
   await assert.rejects(etcd.get("k"), {
     reason: "unreachable",

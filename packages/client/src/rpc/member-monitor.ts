@@ -9,20 +9,29 @@
  * So nothing moves while the whole cluster is slow or has no leader. The probes then get more time,
  * and new connections become rare. They also get more time after repeated moves, which mean that
  * latency varies at every member.
+ *
+ * Watches and lock waiters learn the cluster's revision from these probes, and retries learn from
+ * them that a quorum is back. So the traffic of an idle client does not depend on what it holds.
  */
 
 import type { ResponseHeader } from "@etcd-ts/proto";
-import { backoffMs, noop, nowMs, onAbort, sleep } from "../runtime/timers.ts";
+import { backoffMs, noop, nowMs, onAbort, sleep, waitFor } from "../runtime/timers.ts";
 import type { EndpointPool } from "./endpoint-pool.ts";
 import type { Link } from "./link.ts";
-import { LinkProbe, type Verdict } from "./link-probe.ts";
+import { type HeaderRequest, LinkProbe, type Verdict } from "./link-probe.ts";
+import { QuorumOutage } from "./quorum-outage.ts";
 
-export const PROBE_INTERVAL_MS = 5000;
+const PROBE_INTERVAL_MS = 5000;
 /** These are in probe intervals. */
 const TICK = 0.1;
 const TIMEOUT_MIN = 0.2;
 const RECONNECT_PAUSE_MAX = 2;
+const LEADERLESS_RECONNECT_PAUSE_MAX = 24;
 const MOVES_REMEMBERED = 12;
+const SHARING_PAUSE_MIN = 0.5;
+const SHARING_WAIT_MAX = 1.5;
+/** This many endpoints are probably the members themselves, and not load balancers. */
+const MEMBER_LIST_LENGTH_MIN = 3;
 /** A probe may take this many times as long as the last one that was served. */
 const LATENCY_FACTOR = 4;
 /** A connection that receives this much during a probe is not frozen. */
@@ -33,6 +42,12 @@ interface MonitoredClient {
   readonly token: string | undefined;
   readonly closed: AbortSignal;
   logIn(): Promise<void>;
+}
+
+/** A linearizable read, which began at `startMs` on the monotonic clock. */
+export interface SharedRead {
+  readonly startMs: number;
+  readonly header: ResponseHeader;
 }
 
 interface Health {
@@ -50,10 +65,14 @@ interface Health {
 }
 
 export class MemberMonitor {
+  readonly intervalMs: number;
+  readonly outage: QuorumOutage;
   private readonly client: MonitoredClient;
-  private readonly intervalMs: number;
   private readonly timeoutMsMin: number;
   private readonly healths = new WeakMap<Link, Health>();
+  /** Those who wait for the next read, each with a key that it needs the permission for. */
+  private readonly readers = new Map<(read: SharedRead) => void, Uint8Array>();
+  private sharedMs = Number.NEGATIVE_INFINITY;
   private timeoutMs: number;
   /** When calls have recently left a member that was too slow. */
   private movesMs: number[] = [];
@@ -63,6 +82,7 @@ export class MemberMonitor {
   constructor(client: MonitoredClient, intervalMs = PROBE_INTERVAL_MS) {
     this.client = client;
     this.intervalMs = intervalMs;
+    this.outage = new QuorumOutage(intervalMs, client.closed, () => this.wake());
     this.timeoutMsMin = intervalMs * TIMEOUT_MIN;
     this.timeoutMs = this.timeoutMsMin;
   }
@@ -81,10 +101,26 @@ export class MemberMonitor {
     this.wake();
   }
 
-  /** See {@link LinkProbe.header}. */
-  headerAt(endpoint: string): ResponseHeader | undefined {
-    const { pool } = this.client;
-    return pool.endpoints.includes(endpoint) ? this.healthOf(pool.link(endpoint)).probe.header : undefined;
+  /**
+   * Waits for the next probe, which reads `key` or that of another caller. Returns undefined if
+   * none succeeds in time, as after a token has expired. The caller must then read for itself.
+   */
+  async nextRead(key: Uint8Array, signal: AbortSignal): Promise<SharedRead | undefined> {
+    let reader!: (read: SharedRead) => void;
+    const read = new Promise<SharedRead>((resolve) => {
+      reader = resolve;
+    });
+    this.readers.set(reader, key);
+    const isServed = await waitFor(read, this.intervalMs * SHARING_WAIT_MAX, signal, this.client.closed);
+    this.readers.delete(reader);
+    if (isServed) return await read;
+    await this.outage.waitForEnd(signal);
+    return undefined;
+  }
+
+  /** See {@link LinkProbe.isDirect}. */
+  isDirect(endpoint: string): boolean {
+    return this.client.pool.links.some((it) => it.endpoint === endpoint && this.healthOf(it).probe.isDirect);
   }
 
   private async run(): Promise<void> {
@@ -94,11 +130,14 @@ export class MemberMonitor {
       await sleep(this.intervalMs * TICK, closed);
       if (closed.aborted) return;
       if (this.probesAll) for (const endpoint of pool.endpoints) pool.link(endpoint);
+      if (this.outage.hasWaiters) pool.suspect(this.outage.endpoint);
+      // A proxy keeps its pace, because it probes for all of its clients.
+      const isPaused = this.onHealthy === undefined && this.outage.pausesProbes();
       for (const link of pool.links) {
         link.moveExcessStreams();
-        if (this.isDue(link)) void this.check(link);
+        if (!isPaused && this.isDue(link)) void this.check(link);
       }
-    } while (this.onHealthy || pool.links.some(({ calls, isSuspect }) => calls.size > 0 || isSuspect));
+    } while (this.onHealthy || this.outage.hasWaiters || pool.links.some(isInUse));
     this.isRunning = false;
   }
 
@@ -129,8 +168,11 @@ export class MemberMonitor {
     link.isSuspect = false;
     if (pool.isActive(link) || pool.endpoints.includes(link.endpoint)) {
       const verdict = await this.probe(link);
+      const others = health.isSick && this.tryOthers(link);
+      // Unreachable endpoints must not delay the probe that finds this member's new leader.
+      const skipsOthers = verdict === "rejected" && this.outage.isOngoing;
       const isBetter =
-        health.isSick && ((await this.tryOthers(link)) || (await this.tryAgain(link, verdict)));
+        health.isSick && ((!skipsOthers && (await others)) || (await this.tryAgain(link, verdict)));
       const servesNow = (other: Link) => this.healthOf(other).servedMs >= health.checkedMs;
       if (verdict === "timeout" && !isBetter && !pool.links.some(servesNow)) {
         if (this.timeoutMs === this.intervalMs) await this.maybeLogIn(link);
@@ -154,7 +196,7 @@ export class MemberMonitor {
   /** Returns true if another endpoint has served a probe. */
   private async tryOthers(link: Link): Promise<boolean> {
     const { pool } = this.client;
-    if (link.endpoint !== pool.current && !link.hasMovableCalls) return false;
+    if (link.endpoint !== pool.current && !link.hasMovableCalls && !this.outage.isOngoing) return false;
     const other = await this.findOther(link);
     if (other === undefined) return false;
     if (await this.failsAgain(link)) {
@@ -185,9 +227,15 @@ export class MemberMonitor {
     const health = this.healthOf(link);
     // A channel that cannot connect keeps trying by itself.
     if (verdict === "unreachable" || nowMs() < health.reconnectAtMs || closed.aborted) return false;
+    const isLeaderless = verdict === "rejected";
+    const pauseMsMax =
+      this.intervalMs * (isLeaderless ? LEADERLESS_RECONNECT_PAUSE_MAX : RECONNECT_PAUSE_MAX);
+    // With TLS, each new connection would be a handshake at one of the last members.
+    const isFutile = isLeaderless && pool.endpoints.length >= MEMBER_LIST_LENGTH_MIN;
+    if (isFutile && this.outage.durationMs < backoffMs(0, pauseMsMax, pauseMsMax)) return false;
     // A round-robin balancer can choose the same member every time, but not for two at once.
     // If that has not helped twice, the whole cluster is probably sick.
-    const count = health.reconnects === 1 || health.reconnects === 2 ? 2 : 1;
+    const count = !isFutile && (health.reconnects === 1 || health.reconnects === 2) ? 2 : 1;
     const candidates = Array.from({ length: count }, () => pool.another(link) ?? []).flat();
     if (candidates.length === 0) return false;
     const closeAllBut = (kept?: Link) => candidates.filter((it) => it !== kept).map((it) => it.close());
@@ -209,8 +257,8 @@ export class MemberMonitor {
       return true;
     }
     fresh.close();
-    const pauseMsMax = this.intervalMs * RECONNECT_PAUSE_MAX;
-    health.reconnectAtMs = nowMs() + backoffMs(health.reconnects++, this.timeoutMsMin, pauseMsMax);
+    const pauseMsMin = isFutile ? pauseMsMax : this.timeoutMsMin;
+    health.reconnectAtMs = nowMs() + backoffMs(health.reconnects++, pauseMsMin, pauseMsMax);
     return false;
   }
 
@@ -236,12 +284,15 @@ export class MemberMonitor {
     if (closed.aborted) return "unknown";
     const health = this.healthOf(link);
     const startMs = nowMs();
-    const verdict = await health.probe.run(token, this.timeoutMs);
+    const verdict = await health.probe.run(token, this.timeoutMs, this.headerRequest(startMs));
     health.isSick = verdict !== "served" && verdict !== "unknown";
     if (verdict !== "unknown") link.hasFailed = health.isSick;
+    if (verdict === "rejected") this.outage.onRejected(link.endpoint);
     if (verdict === "served") {
+      this.outage.onServed();
       health.servedMs = nowMs();
       health.reconnects = 0;
+      health.reconnectAtMs = Math.min(health.reconnectAtMs, startMs + this.intervalMs);
       this.movesMs = this.movesMs.filter((atMs) => startMs - atMs < this.intervalMs * MOVES_REMEMBERED);
       const floorMs = this.timeoutMsMin * Math.max(1, this.movesMs.length);
       const timeoutMs = LATENCY_FACTOR * (health.servedMs - startMs);
@@ -250,6 +301,18 @@ export class MemberMonitor {
     if (this.probesAll && !closed.aborted)
       this.onHealthy?.(pool.endpoints.filter((endpoint) => !this.healthOf(pool.link(endpoint)).isSick));
     return verdict;
+  }
+
+  private headerRequest(startMs: number): HeaderRequest | undefined {
+    const keys = [...this.readers.values()];
+    // A fixed choice could be a key whose permission has been revoked.
+    const key = keys[Math.floor(Math.random() * keys.length)];
+    const onHeader = (header: ResponseHeader) => {
+      if (startMs - this.sharedMs < this.intervalMs * SHARING_PAUSE_MIN) return;
+      this.sharedMs = startMs;
+      for (const reader of this.readers.keys()) reader({ startMs, header });
+    };
+    return key && { key, onHeader };
   }
 
   private healthOf(link: Link): Health {
@@ -269,4 +332,8 @@ export class MemberMonitor {
     }
     return health;
   }
+}
+
+function isInUse({ calls, isSuspect }: Link): boolean {
+  return calls.size > 0 || isSuspect;
 }

@@ -98,7 +98,7 @@ export interface RpcClientOptions {
   /**
    * How often a connection with open calls is probed. The other times of the rule scale with it.
    */
-  readonly probeIntervalMs?: number;
+  readonly probeIntervalMs?: number | undefined;
   readonly onFailedAttempt?: ((failure: FailedAttempt) => void) | undefined;
   /** Receives what `report` is given. Default: prints a warning. */
   readonly onError?: ((error: unknown) => void) | undefined;
@@ -151,9 +151,9 @@ export class RpcClient {
 
   constructor(options: RpcClientOptions) {
     this.options = options;
+    this.closed = this.closing.signal;
     this.pool = new EndpointPool(options.endpoints, options.channel, () => this.monitor.wake());
     this.monitor = new MemberMonitor(this, options.probeIntervalMs);
-    this.closed = this.closing.signal;
     this.draining = this.drainer.signal;
     this.token = options.token;
     this.needsLogin = options.credentials !== undefined && options.token === undefined;
@@ -366,6 +366,7 @@ export class RpcClient {
         const { token } = this;
         const endpoint = options.endpoint ?? this.pool.current;
         let error = await this.attempt(endpoint, method, exchange, options, leftMs, requireLeader);
+        if (error === undefined && requireLeader) this.monitor.outage.onServed();
         if (error === undefined) return;
         if (this.options.requireLeader && isConnectionFailure(error))
           unreachable = (unreachable ?? new Map()).set(endpoint, error);
@@ -402,8 +403,12 @@ export class RpcClient {
           if (!isRenewed && !mayRetry) throw error;
           mustPause = attempt % (Math.floor(this.pool.endpoints.length / 2) + 1) === 0;
         }
-        if (!mustPause) continue;
-        await sleep(Math.min(this.retryDelayMs(pauses++), deadlineMs - nowMs()), signal, this.closed);
+        const { outage } = this.monitor;
+        if (requireLeader && !isPinned && !error.isUnsent && outage.isOngoing)
+          await outage.waitForEnd(signal, deadlineMs);
+        else if (mustPause)
+          await sleep(Math.min(this.retryDelayMs(pauses++), deadlineMs - nowMs()), signal, this.closed);
+        else continue;
         // An attempt without time would hide the cause, and turn "not applied" into "unknown".
         if (this.options.requireLeader && deadlineMs - nowMs() < RETRY_DELAY_MS) throw asTimeout(error);
       }

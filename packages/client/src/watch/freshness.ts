@@ -1,27 +1,21 @@
 /**
  * Tells the owner of a watch whether it is current. A watch is confirmed as of the start of a
  * linearizable read once it has delivered that read's revision. It is stale while its stream is
- * down, and when its last confirmation is three intervals old.
+ * down, and when its last confirmation is three probe intervals old.
  *
  * This does not depend on which member serves the stream, so it also holds behind a proxy that
  * sends reads to healthy members and keeps the watch at a stalled one.
  */
 
 import { KVService, type RangeRequest, type WatchCreateRequest } from "@etcd-ts/proto";
-import { RequestError } from "../rpc/request-error.ts";
 import type { RpcClient } from "../rpc/rpc-client.ts";
 import { noop, nowMs, sleep, startTimer } from "../runtime/timers.ts";
 
 export interface FreshnessOptions {
   readonly request: Partial<WatchCreateRequest>;
-  readonly intervalMs: number;
   /** When the owner's state was current, on the monotonic clock. Default: now. */
   readonly observedAtMs?: number | undefined;
   readonly onStale: (isStale: boolean) => void;
-  /** The revision of a linearizable read. Rejects if that shows a restore. */
-  readonly readRevision: (timeoutMs: number, signal: AbortSignal) => Promise<number>;
-  /** Called when the watch has not reached the revision of a read. */
-  readonly onBehind: (revision: number) => void;
   /** Called when a stream has missed a change and delivered nothing for three checks. */
   readonly onStuck: () => void;
 }
@@ -42,6 +36,8 @@ export class Freshness {
   private misses = 0;
   /** The reads whose revisions the watch has yet to reach, oldest first. */
   private targets: { readonly revision: number; readonly startMs: number }[] = [];
+  /** The revision of the last read at which the keys were found unchanged. */
+  private unchangedAt: number | undefined;
   /** The number of watched keys at a revision, which outlasts the compaction of that revision. */
   private counted: { readonly revision: number; readonly count: number } | undefined;
 
@@ -57,22 +53,11 @@ export class Freshness {
     return !this.isStale && nowMs() < this.staleAtMs;
   }
 
-  /** Checks a stream that has just been created, until the signal aborts or a gap is found. */
-  async check(signal: AbortSignal): Promise<void> {
-    const { intervalMs } = this.options;
+  onCreated(revision: number): void {
     this.targets = [];
     this.misses = 0;
-    while (!signal.aborted) {
-      const startMs = nowMs();
-      try {
-        await this.checkOnce(startMs, signal);
-      } catch (error) {
-        // Without a confirmation, the watch gets stale. After a compaction, it would stay so.
-        if (signal.aborted) return;
-        if (!(error instanceof RequestError) || error.reason === "compacted") throw error;
-      }
-      await sleep(startMs + intervalMs - nowMs(), signal);
-    }
+    this.unchangedAt = undefined;
+    this.onDelivered(revision);
   }
 
   onDelivered(revision: number): void {
@@ -91,20 +76,19 @@ export class Freshness {
     this.cancelTimer();
   }
 
-  private async checkOnce(startMs: number, signal: AbortSignal): Promise<void> {
-    const { intervalMs, readRevision, onBehind } = this.options;
-    const revision = await readRevision(intervalMs, signal);
-    if (signal.aborted) return;
+  /** Takes the revision of a linearizable read. Rejects if the keys cannot be compared. */
+  async check(revision: number, startMs: number, signal: AbortSignal): Promise<void> {
+    if (revision === this.unchangedAt) return this.confirm(startMs);
     this.targets = [...this.targets.slice(-STALE_INTERVALS), { revision, startMs }];
     this.onDelivered(this.delivered);
     if (this.delivered >= revision) return;
-    onBehind(revision);
-    await sleep(intervalMs * CATCH_UP_INTERVALS, signal);
+    await sleep(this.client.monitor.intervalMs * CATCH_UP_INTERVALS, signal);
     if (this.delivered >= revision) return;
     const isUnchanged = await this.isUnchanged(signal);
     if (signal.aborted) return;
     if (isUnchanged) {
       this.targets = [];
+      this.unchangedAt = revision;
       this.confirm(startMs);
     } else if (++this.misses >= STALE_INTERVALS) this.options.onStuck();
   }
@@ -114,8 +98,8 @@ export class Freshness {
    * as many keys as then, the owner has the current state.
    */
   private async isUnchanged(signal: AbortSignal): Promise<boolean> {
-    const { request, intervalMs: timeoutMs } = this.options;
-    const { key, rangeEnd } = request;
+    const { key, rangeEnd } = this.options.request;
+    const timeoutMs = this.client.monitor.intervalMs;
     const read = (more: Partial<RangeRequest>) =>
       this.client.unary(KVService.methods.range, { key, rangeEnd, ...more }, { signal, timeoutMs });
     const revision = this.delivered;
@@ -128,7 +112,7 @@ export class Freshness {
   }
 
   private confirm(asOfMs: number): void {
-    const leftMs = asOfMs + STALE_INTERVALS * this.options.intervalMs - nowMs();
+    const leftMs = asOfMs + STALE_INTERVALS * this.client.monitor.intervalMs - nowMs();
     if (leftMs <= 0) return;
     this.staleAtMs = nowMs() + leftMs;
     this.cancelTimer();

@@ -82,7 +82,7 @@ function setUp(t: TestContext) {
   const client = new RpcClient({ endpoints: ["a", "b"], channel, requireLeader: true, probeIntervalMs: 50 });
   t.after(() => client.close());
   const watch = () => {
-    const options = { progressIntervalMs: 20 };
+    const options = { requestsProgress: true };
     new ResumableWatch(client, { key }, options).responses().next().catch(noop);
     return once(members.a, "watch");
   };
@@ -137,18 +137,20 @@ test("a watch does not repeat an ignored progress request while there is no prog
 test("a silent watch is stale while the keys differ from what it has delivered", async (t) => {
   const { a, client } = setUp(t);
   const owner = new EventEmitter();
-  const options = { probeIntervalMs: 50, onStale: (isStale: boolean) => owner.emit("stale", isStale) };
+  const options = { onStale: (isStale: boolean) => owner.emit("stale", isStale) };
   a.revision++;
   new ResumableWatch(client, { key }, options).responses().next().catch(noop);
   await a.reads(3);
   a.keyCount++;
+  a.revision++;
   assert.deepEqual(await once(owner, "stale"), [true]);
   a.keyCount--;
+  a.revision++;
   assert.deepEqual(await once(owner, "stale"), [false]);
 });
 
 for (const [name, change] of Object.entries({ "rolled back": { revision: 9 }, replaced: { clusterId: 7n } }))
-  for (const options of [{ progressIntervalMs: 20 }, { probeIntervalMs: 50, onStale: noop }])
+  for (const options of [{ requestsProgress: true }, { onStale: noop }])
     test(`a silent watch with ${Object.keys(options)} reports that the cluster was ${name}`, async (t) => {
       const { a, client } = setUp(t);
       const next = new ResumableWatch(client, { key }, { ...options, observed: header }).responses().next();
@@ -171,7 +173,7 @@ test("a silent watch that can no longer be confirmed ends", async (t) => {
   a.revision++;
   a.isCompacted = true;
   const longKey = new Uint8Array(300_000);
-  const watch = new ResumableWatch(client, { key: longKey }, { probeIntervalMs: 50, onStale: noop });
+  const watch = new ResumableWatch(client, { key: longKey }, { onStale: noop });
   await assert.rejects(watch.responses().next(), { reason: "compacted" });
 });
 
@@ -190,6 +192,7 @@ test("a lock waiter notices its turn although its watch delivers nothing", async
   a.results = [[encodeKeyValue(createKeyValue({ key: Uint8Array.of(2), createRevision: 8 }))]];
   // From now on, the queue holds only the waiter's own key.
   const { range } = KVService.methods;
+  a.once("watch", () => a.revision++);
   a.once("watch", () =>
     t.mock.method(client, "persist", async (_: typeof range, request: { key: Uint8Array }) =>
       createRangeResponse({ header, kvs: request.key === key ? [own] : [] }),

@@ -22,7 +22,6 @@ import {
   WatchService,
 } from "@etcd-ts/proto";
 import type { QueuedStream } from "../rpc/client-stream.ts";
-import { PROBE_INTERVAL_MS } from "../rpc/member-monitor.ts";
 import { isError, RequestError } from "../rpc/request-error.ts";
 import { isTransient } from "../rpc/retry-policy.ts";
 import type { RpcClient } from "../rpc/rpc-client.ts";
@@ -52,28 +51,25 @@ export class WatchGapError extends Error {
 
 export interface ResumableWatchOptions {
   readonly signal?: AbortSignal | undefined;
-  /** Requests progress after this much silence, so that compaction does not overtake the watch. */
-  readonly progressIntervalMs?: number | undefined;
   /**
    * Keeps the stream at a failing member while the others have compacted the watch's position.
    * For an owner that cannot recover from a gap by reading again.
    */
   readonly avoidsGaps?: boolean | undefined;
-  /** How often the watch is checked for `onStale`. Default: 5000. */
-  readonly probeIntervalMs?: number | undefined;
+  /** Requests progress when the cluster is ahead, so that no compaction overtakes the watch. */
+  readonly requestsProgress?: boolean | undefined;
   /** The header of an earlier read. If set, a rollback behind it throws a {@link WatchGapError}. */
   readonly observed?: ResponseHeader | undefined;
   /** When that read began, on the monotonic clock. Default: now. */
   readonly observedAtMs?: number | undefined;
   /**
    * Called with true when the stream is down, or the watch was last known to be current three probe
-   * intervals ago, and with false when it is current again. It starts as current. Costs one
-   * linearizable read in each interval. The watch fails if a compaction prevents the check.
+   * intervals ago, and with false when it is current again. It starts as current. Implies
+   * `requestsProgress`. The watch fails if a compaction prevents the check.
    */
   readonly onStale?: ((isStale: boolean) => void) | undefined;
 }
 
-export const PROGRESS_INTERVAL_MS = 5000;
 /** The ID in the response to a progress request. */
 export const NO_WATCH_ID = -1n;
 const CREATE_TIMEOUT_MS = 10_000;
@@ -115,16 +111,13 @@ export class ResumableWatch {
   /** Yields events and progress notifications. Ends only after a response with `canceled`. */
   async *responses(): AsyncGenerator<WatchResponse> {
     const { client, request } = this;
-    const { signal, onStale, observedAtMs, probeIntervalMs: intervalMs = PROBE_INTERVAL_MS } = this.options;
+    const { signal, onStale, observedAtMs, requestsProgress } = this.options;
     const freshness =
       onStale &&
       new Freshness(client, {
         request,
-        intervalMs,
         observedAtMs,
         onStale,
-        readRevision: this.readRevision,
-        onBehind: (revision) => this.maybeRequestProgress(intervalMs, revision),
         // Unread responses mean that the owner is slow, and not the member.
         onStuck: () => this.stream?.isReadable || this.stream?.cancel(),
       });
@@ -173,8 +166,8 @@ export class ResumableWatch {
           if (this.isInDoubt(response.header)) await this.readRevision(CREATE_TIMEOUT_MS, signal);
           if (response.created) {
             this.nextRevision ||= (response.header?.revision ?? 0) + 1;
-            freshness?.onDelivered(this.nextRevision - 1);
-            freshness?.check(monitoring.signal).catch(this.fail);
+            freshness?.onCreated(this.nextRevision - 1);
+            if (freshness || requestsProgress) this.checkUntilAborted(monitoring.signal).catch(this.fail);
             isCreated = true;
             logins = 0;
           } else if (isCreated) {
@@ -197,6 +190,7 @@ export class ResumableWatch {
       }
       freshness?.onDown();
       await sleep(backoffMs(failures), signal, client.closed);
+      await client.monitor.outage.waitForEnd(signal);
     }
   }
 
@@ -215,32 +209,52 @@ export class ResumableWatch {
       if (!stream.isReadable && !isCreated) this.client.pool.leave(stream.endpoint);
       return stream.isReadable;
     }
-    const { progressIntervalMs = Number.POSITIVE_INFINITY } = this.options;
-    for (;;) {
-      await stream.readable(progressIntervalMs);
-      if (stream.isReadable) return true;
-      const probed = this.client.monitor.headerAt(stream.endpoint);
-      // Behind a proxy, a restore shows only as silence until the cluster has reached the watch.
-      if (this.unanswered && probed && this.isInDoubt(probed))
-        this.readRevision(progressIntervalMs, this.options.signal).catch(
-          (error) => error instanceof WatchGapError && this.fail(error),
-        );
-      this.maybeRequestProgress(progressIntervalMs, probed?.revision ?? 0);
+    await stream.readable(Number.POSITIVE_INFINITY);
+    return true;
+  }
+
+  /**
+   * Compares a new stream with each of the client's probes. Behind a proxy, a restore shows only as
+   * silence until the cluster has reached the watch.
+   */
+  private async checkUntilAborted(signal: AbortSignal): Promise<void> {
+    const { freshness, request } = this;
+    const { monitor } = this.client;
+    // The watch is stale until the first read, so it does not wait for a probe.
+    for (let readsAtOnce = freshness !== undefined; ; readsAtOnce = false) {
+      const read = readsAtOnce ? undefined : await monitor.nextRead(tinyRange(request.key).key, signal);
+      if (signal.aborted) return;
+      const shared = this.isInDoubt(read?.header) ? undefined : read;
+      const startMs = shared?.startMs ?? nowMs();
+      let revision = shared?.header.revision;
+      try {
+        revision ??= await this.readRevision(monitor.intervalMs, signal);
+        if (signal.aborted) return;
+        if (revision >= this.nextRevision) this.maybeRequestProgress();
+        await freshness?.check(revision, startMs, signal);
+      } catch (error) {
+        if (signal.aborted) return;
+        // Without a confirmation, the watch gets stale. After a compaction, it would stay so.
+        if (!(error instanceof RequestError) || error.reason === "compacted") throw error;
+        // The stream outlives the token and the permission that a read needs.
+        if (revision === undefined) this.maybeRequestProgress();
+      }
     }
   }
 
   /**
-   * Upstream's gRPC proxy ignores progress requests, and logs an error for each. Members do so only
-   * before the start revision or while the watch catches up, and silently. So an ignored request
-   * is repeated only if there is progress to report, and then ever more rarely.
+   * Upstream's gRPC proxy ignores progress requests, and logs an error for each, so they become
+   * ever rarer. Members ignore them only before the start revision or while the watch catches up.
    */
-  private maybeRequestProgress(intervalMs: number, memberRevision: number): void {
-    const { unanswered } = this;
+  private maybeRequestProgress(): void {
+    const { unanswered, stream } = this;
+    const { monitor, pool } = this.client;
+    if (stream === undefined || stream.isReadable || pool.isHalfDuplex) return;
     if (unanswered === undefined) this.unanswered = { repeats: 0, repeatAtMs: 0 };
-    else if (memberRevision > 0) {
-      if (memberRevision < this.nextRevision || nowMs() < unanswered.repeatAtMs) return;
+    else if (!monitor.isDirect(stream.endpoint)) {
+      if (nowMs() < unanswered.repeatAtMs) return;
       const repeats = unanswered.repeats + 1;
-      this.unanswered = { repeats, repeatAtMs: nowMs() + intervalMs * 4 ** repeats };
+      this.unanswered = { repeats, repeatAtMs: nowMs() + monitor.intervalMs * 4 ** repeats };
     }
     this.requestProgress();
   }

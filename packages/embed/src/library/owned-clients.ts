@@ -38,7 +38,9 @@ export class OwnedClients {
     if (inProcess && rest.channel) throw new TypeError("inProcess cannot be combined with channel");
     const channel = inProcess ? (endpoint: string) => inProcessChannel(members, endpoint) : rest.channel;
     const faults = new ClientFaults();
-    const client = createInterceptedClient({ ...rest, endpoints, channel }, (inner) =>
+    // A test must reach the same member in every run.
+    const { keepEndpointOrder = true } = rest;
+    const client = createInterceptedClient({ ...rest, endpoints, keepEndpointOrder, channel }, (inner) =>
       faults.intercept(inner),
     );
     allClients.set(client, faults);

@@ -3,7 +3,7 @@
  * its position current, and reads ahead of a slow command, reader or destination.
  */
 
-import { type Client, NO_WATCH_ID, PROGRESS_INTERVAL_MS, ResumableWatch } from "@etcd-ts/client";
+import { type Client, NO_WATCH_ID, ResumableWatch } from "@etcd-ts/client";
 import type { WatchCreateRequest, WatchResponse } from "@etcd-ts/proto";
 
 /** Beyond this, flow control stops the member, and the watch depends on its history. */
@@ -17,7 +17,7 @@ export class BufferedWatch {
   private progressRequests = 0;
 
   constructor(client: Client, request: Partial<WatchCreateRequest>) {
-    const options = { progressIntervalMs: PROGRESS_INTERVAL_MS, avoidsGaps: true };
+    const options = { requestsProgress: true, avoidsGaps: true };
     this.watch = new ResumableWatch(client, request, options);
   }
 
