@@ -94,6 +94,8 @@ test("the client's helpers", async (t) => {
     await stopDuring((signal) => direct.get("k", { signal }));
     const failedFlush = () => direct.put("k", "", { lease: "1" });
     await assert.rejects(stopDuring(failedFlush), { reason: "leaseNotFound" });
+    const ownTimeout = () => sleep(60_000, undefined, { signal: AbortSignal.timeout(1) });
+    await assert.rejects(stopDuring(ownTimeout), { name: "AbortError" });
     assert.deepEqual([await direct.count(), reports], [0, []]);
   });
 
@@ -190,7 +192,10 @@ test("the client's helpers", async (t) => {
         await until(() => held !== undefined);
         const { lock, end } = held!;
         await etcd.close({ timeoutMs: 1 });
-        assert.deepEqual([lock.signal.aborted, (await watching).done], [true, true]);
+        assert.deepEqual(
+          [lock.signal.aborted, lock.lossSignal.aborted, (await watching).done],
+          [true, false, true],
+        );
         await etcd.put("flushed", "", { guard: lock });
         await assert.rejects(direct.lock("l", { ifAvailable: true }), LockedError);
         end();

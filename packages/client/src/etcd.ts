@@ -33,7 +33,10 @@ export interface CommonOptions {
    * random, and moves on when it fails. Default: `127.0.0.1:2379`; in a browser, the page's origin.
    */
   readonly endpoints?: string | readonly string[] | undefined;
-  /** Starts with the first endpoint, such as a member on the same machine. Default: false. */
+  /**
+   * Starts with the first endpoint, such as a member on the same machine. Default: false, except
+   * for the clients of an embedded server.
+   */
   readonly keepEndpointOrder?: boolean | undefined;
   /**
    * The client logs in with these, and again whenever its token becomes invalid. A function is

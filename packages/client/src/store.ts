@@ -168,7 +168,9 @@ export class Store<V> {
     return await this.remove({ key: this.keyspace.key(key) }, options);
   }
 
-  /** Deletes a range atomically. Deleting the whole namespace requires `{ all: true }`. */
+  /**
+   * Deletes `{ prefix }`, `{ from, to }` or `{ all: true }` atomically. Empty bounds are an error.
+   */
   async deleteRange(range: ExplicitRange, options: WriteOptions = {}): Promise<DeleteResult> {
     return await this.remove(this.keyspace.explicitRange(range), options);
   }
@@ -216,9 +218,9 @@ export class Store<V> {
   }
 
   /**
-   * Like `update`, for several keys: runs `body` as a serializable transaction. It runs again if a key that it
-   * read has changed, so it must have no other side effects. If it throws, nothing is written.
-   * The server's `--max-txn-ops` (128) limits the keys read, and the keys written.
+   * Like `update`, for several keys: runs `body` as a serializable transaction. It runs again if a
+   * key that it read has changed, so it must have no other side effects. If it throws, nothing is
+   * written. The server's `--max-txn-ops` (128) limits the keys read, and the keys written.
    */
   async transact<Result>(
     body: (view: TransactionView<V>) => Result | Promise<Result>,

@@ -226,22 +226,23 @@ async function lockScenarios(t: TestContext, program: string, etcdctl: string): 
     assert.deepEqual([await exit, await etcd.count({ prefix: "signals/" })], [[7, null], 0]);
   });
 
-  for (const cause of ["a hangup", "a loss"])
+  for (const cause of ["a hangup", "a loss", "a signal to its group"])
     await t.test(
-      `after ${cause}, etcdctl lock stops the worker of its shell, and waits for it`,
+      `after ${cause}, etcdctl lock waits until the worker of its shell has stopped`,
       async (t) => {
         const etcd = await clientOf(t, member.clientUrl);
         const script = `const stop = () => setTimeout(() => (console.log("stopped"), process.exit()), 200);
         process.on("SIGHUP", stop).on("SIGTERM", stop); console.log("running"); setTimeout(() => {}, 60000);`;
         const flags = [...LONG_TIMEOUTS, `--endpoints=${member.clientUrl}`];
         const shell = ["sh", "-c", '"$0" -e "$1"; true', process.execPath, script];
-        const child = spawn(ours("etcdctl"), [...flags, "lock", "tree", "--", ...shell]);
+        const child = spawn(ours("etcdctl"), [...flags, "lock", "tree", "--", ...shell], { detached: true });
         t.after(() => child.kill("SIGKILL"));
         const exit = once(child, "exit").then(() => "exited");
         await once(child.stdout, "data");
         const stopped = once(child.stdout, "data");
         if (cause === "a hangup") child.kill("SIGHUP");
-        else await etcd.deleteRange({ prefix: "tree/" });
+        else if (cause === "a loss") await etcd.deleteRange({ prefix: "tree/" });
+        else process.kill(-child.pid!, "SIGTERM");
         assert.equal(String(await Promise.race([stopped, exit])), "stopped\n");
         await exit;
       },

@@ -45,7 +45,9 @@ export class Leadership<V> extends Ownership {
     await txn.commit({ ...checkOptions(options, REQUEST_RULES), guard: this });
   }
 
-  /** Lets the next candidate lead. Never rejects: after 5 seconds, it continues in the background. */
+  /**
+   * Lets the next candidate lead. Never rejects: after 5 seconds, it continues in the background.
+   */
   resign(): Promise<void> {
     return this[Symbol.asyncDispose]();
   }
@@ -153,8 +155,8 @@ function leaderOf<V>(keyspace: Keyspace<V>, [encoded]: RangeResponse["kvs"]): En
   return keyspace.entry(pair);
 }
 
-/** `fetch` rejects with the reason of a signal. Others wrap it, or throw an `AbortError`. */
+/** `fetch` rejects with the reason of a signal. Others wrap it, or throw a bare `AbortError`. */
 function isAbortOf({ aborted, reason }: AbortSignal, error: unknown): boolean {
   const { name, cause } = Object(error) as Partial<Error>;
-  return aborted && (error === reason || cause === reason || name === "AbortError");
+  return aborted && (error === reason || cause === reason || (name === "AbortError" && cause === undefined));
 }

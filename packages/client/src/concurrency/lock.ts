@@ -65,8 +65,8 @@ export interface Acquisition {
 }
 
 /**
- * What a lock and a leadership share. No signal can stop a paused process, so pass it as the `guard`
- * of writes, and its `fencingToken` to other resources.
+ * What a lock and a leadership share. No signal can stop a paused process, so pass it as the
+ * `guard` of writes, and its `fencingToken` to other resources.
  */
 export class Ownership implements Guard {
   readonly fullKey: Key;
@@ -91,13 +91,18 @@ export class Ownership implements Guard {
   }
 
   /**
-   * Aborts on release, when the client begins to close, or with a `LeaseLostError` if the lease
-   * ends or the key is deleted.
+   * Aborts when the work should stop: on release, when the client begins to close or `run` is
+   * stopped, or with a `LeaseLostError` if the lease ends or the key is deleted.
    */
   get signal(): AbortSignal {
     // Reading the session's signal checks the deadline of the lease.
-    void this.acquisition.session.signal;
+    void this.lossSignal;
     return this.ending.signal;
+  }
+
+  /** Aborts only when it is no longer held. It limits the cleanup that follows `signal`. */
+  get lossSignal(): AbortSignal {
+    return this.acquisition.session.signal;
   }
 
   /** @internal Aborts the signal, but keeps the lock until it is released. */

@@ -1,4 +1,6 @@
-/** A local copy of a range. Apart from invalid values, it always equals the range at one revision. */
+/**
+ * A local copy of a range. Apart from invalid values, it always equals the range at one revision.
+ */
 
 import { utf8String } from "@etcd-ts/base";
 import { decodeEvent, decodeKeyValue, EventType, type KeyValue, type WatchResponse } from "@etcd-ts/proto";
@@ -54,8 +56,8 @@ export class Cache<V> implements Iterable<Entry<V>> {
   }
 
   /**
-   * False only while the cache is connected, and a linearizable read that began in the last 15
-   * seconds has shown it to be current.
+   * False only while the cache is connected, and a linearizable read that began in the last three
+   * probe intervals (15 seconds) has shown it to be current.
    */
   get isStale(): boolean {
     return this.signal.aborted || this.watch?.isCurrent !== true;

@@ -108,7 +108,11 @@ export class Transaction<V, Success extends unknown[] = [], Failure extends unkn
     return this.extend({ compare });
   }
 
-  /** Requires a comparison to hold, such as `if("a", "version", ">", 2)`. */
+  /**
+   * Requires a comparison to hold, such as `if("a", "version", ">", 2)`. The fields are `value`,
+   * `version`, `createRevision`, `modRevision` and `leaseId`. An absent key has no value to
+   * compare.
+   */
   if<Field extends keyof Comparable<V>>(
     key: Key,
     field: Field,
@@ -193,8 +197,8 @@ export class Transaction<V, Success extends unknown[] = [], Failure extends unkn
   }
 
   /**
-   * Sends the transaction. A condition that does not hold is not an error: check `succeeded`. If the
-   * guard is lost, neither branch runs.
+   * Sends the transaction. A condition that does not hold is not an error: check `succeeded`. If
+   * the guard is lost, neither branch runs.
    */
   async commit(options: WriteOptions = {}): Promise<TransactionResult<Success, Failure>> {
     checkOptions(options, WRITE_RULES);

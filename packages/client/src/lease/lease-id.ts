@@ -1,4 +1,6 @@
-/** Lease IDs are 64-bit integers in the protocol, and hexadecimal text in the API and in etcdctl. */
+/**
+ * Lease IDs are 64-bit integers in the protocol, and hexadecimal text in the API and in etcdctl.
+ */
 
 import { check, isObject, type Rule } from "../runtime/arguments.ts";
 

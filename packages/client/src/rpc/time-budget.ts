@@ -7,7 +7,9 @@ import type { RequestOptions, RpcClient } from "./rpc-client.ts";
 
 /** These limit only the wait for a lock, a cache or a registration, and never end one. */
 export interface WaitOptions {
-  /** The limit for the whole wait, which then rejects with the reason `"timeout"`. Default: none. */
+  /**
+   * The limit for the whole wait, which then rejects with the reason `"timeout"`. Default: none.
+   */
   readonly timeoutMs?: number | undefined;
   /** Cancels the wait, which rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;

@@ -1,7 +1,8 @@
 /**
- * A child process and its descendants. A shell that gets a signal dies without passing it on, so its
- * workers must be found before that. A process group would be simpler, but would take the command
- * away from the terminal. Without `/proc`, the tree is only the child.
+ * A child process and its descendants. A shell that gets a signal dies without passing it on, and
+ * its orphaned workers are then recognized by a variable that they have inherited. A process group
+ * would be simpler, but would take the command away from the terminal. Without `/proc`, the tree is
+ * only the child.
  */
 
 import type { ChildProcess } from "node:child_process";
@@ -10,6 +11,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 interface ProcessStatus {
   readonly parent: number;
+  readonly session: number;
   /** In clock ticks. It tells a process from a later one with the same ID. */
   readonly startTime: string;
 }
@@ -18,18 +20,26 @@ const POLL_INTERVAL_MS = 50;
 
 export class ProcessTree {
   private readonly child: ChildProcess;
+  private readonly marker: string;
   /** The start time of each descendant that was alive at the last scan, by process ID. */
   private descendants = new Map<number, string>();
 
-  constructor(child: ChildProcess) {
+  /** `marker` is an entry `NAME=VALUE` that only the environment of this child has. */
+  constructor(child: ChildProcess, marker: string) {
     this.child = child;
+    this.marker = marker;
   }
 
-  /** Adds the children of all known processes, and forgets those that have ended. */
+  /** Adds orphans and the children of all known processes, and forgets those that have ended. */
   scan(): void {
     const processes = runningProcesses();
     const known = [...this.descendants].filter(([pid, time]) => processes.get(pid)?.startTime === time);
     this.descendants = new Map(known);
+    // A daemon has left the session on purpose.
+    const ownSession = processes.get(process.pid)?.session;
+    for (const [pid, { session, startTime }] of processes)
+      if (session === ownSession && pid !== this.child.pid && this.hasMarker(pid))
+        this.descendants.set(pid, startTime);
     const parents = new Set(this.descendants.keys());
     if (this.child.exitCode === null && this.child.signalCode === null) parents.add(this.child.pid!);
     for (const ancestor of parents)
@@ -58,6 +68,11 @@ export class ProcessTree {
       this.scan();
     }
   }
+
+  private hasMarker(pid: number): boolean {
+    const environment = orUndefined(() => readFileSync(`/proc/${pid}/environ`, "utf8"));
+    return environment?.split("\0").includes(this.marker) === true;
+  }
 }
 
 function runningProcesses(): Map<number, ProcessStatus> {
@@ -70,7 +85,12 @@ function runningProcesses(): Map<number, ProcessStatus> {
     if (stat === undefined) continue;
     // The fields of proc_pid_stat(5), from the third on. The name before them can contain anything.
     const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-    if (fields[0] !== "Z") processes.set(Number(name), { parent: Number(fields[1]), startTime: fields[19]! });
+    if (fields[0] !== "Z")
+      processes.set(Number(name), {
+        parent: Number(fields[1]),
+        session: Number(fields[3]),
+        startTime: fields[19]!,
+      });
   }
   return processes;
 }

@@ -36,8 +36,8 @@ const IGNORED_SIGNALS = ["SIGUSR2", "SIGALRM", "SIGVTALRM", "SIGPROF", "SIGIO", 
 
 /**
  * With `stop`, the program runs under a lock, and signals do not end etcdctl before it. When `stop`
- * aborts, the program and its descendants get SIGTERM, and SIGKILL 5 seconds later. After any signal,
- * this also waits for the descendants.
+ * aborts, the program and its descendants get SIGTERM, and SIGKILL 5 seconds later. After any
+ * signal, this also waits for the descendants.
  */
 export async function runUserProgram(
   words: readonly string[],
@@ -63,7 +63,7 @@ export async function runUserProgram(
     // Node emits a few errors and throws the others, such as that for too large an environment.
     return startFailure(words[0]!, path, error as Error);
   }
-  tree = new ProcessTree(child);
+  tree = new ProcessTree(child, `ETCD_LOCK_KEY=${variables.ETCD_LOCK_KEY}`);
   const terminate = () => {
     tree.kill("SIGTERM");
     setTimeout(() => tree.kill("SIGKILL"), KILL_DELAY_MS).unref();
@@ -74,6 +74,7 @@ export async function runUserProgram(
     child.once("exit", (code, signal) => {
       if (code === 0) return resolve(undefined);
       if (signal === null) return resolve({ text: `exit status ${code}`, exitCode: code! });
+      if (stop !== undefined) tree.scan();
       resolve({ text: `signal: ${SIGNALS[signal] ?? signal}`, exitCode: EXIT_BY_SIGNAL });
     });
   });
