@@ -4,7 +4,7 @@
 
 import { utf8String } from "@etcd-ts/base";
 import { decodeEvent, decodeKeyValue, EventType, type KeyValue, type WatchResponse } from "@etcd-ts/proto";
-import { startTask } from "../rpc/recovery.ts";
+import { loadTimeoutMs, startTask } from "../rpc/recovery.ts";
 import type { WaitOptions } from "../rpc/time-budget.ts";
 import { childController, noop, nowMs } from "../runtime/timers.ts";
 import { ResumableWatch, throwIfCanceled, WatchGapError } from "../watch/resumable-watch.ts";
@@ -40,6 +40,7 @@ export class Cache<V> implements Iterable<Entry<V>> {
   /** What `isStale` was at the last call of `onChange`. */
   private wasStale = true;
   private onLoaded = noop;
+  private failedLoads = 0;
 
   /** @internal */
   constructor(keyspace: Keyspace<V>, options: CacheOptions<V>) {
@@ -110,7 +111,8 @@ export class Cache<V> implements Iterable<Entry<V>> {
     const observedAtMs = nowMs();
     const entries = new Map<string, Entry<V>>();
     let observed!: NonNullable<WatchResponse["header"]>;
-    for await (const { header, pairs } of readPages(keyspace.client, range, { signal })) {
+    const timeoutMs = loadTimeoutMs(this.failedLoads++);
+    for await (const { header, pairs } of readPages(keyspace.client, range, { signal, timeoutMs })) {
       observed = header;
       for (const pair of pairs) {
         const entry = this.entryOf(pair);
@@ -121,6 +123,7 @@ export class Cache<V> implements Iterable<Entry<V>> {
     // After a restore, equal revisions would not imply equal values, so every key counts as
     // written.
     const keys = new Set([...this.entries.keys(), ...entries.keys()]);
+    this.failedLoads = 0;
     this.entries = entries;
     this.appliedRevision = observed.revision;
     const request = { ...range, startRevision: observed.revision + 1, progressNotify: true, fragment: true };

@@ -9,7 +9,7 @@ import {
   type WatchCreateRequest,
   type WatchResponse,
 } from "@etcd-ts/proto";
-import { isRecoverable } from "../rpc/recovery.ts";
+import { isRecoverable, loadTimeoutMs } from "../rpc/recovery.ts";
 import { backoffMs, noop, sleep } from "../runtime/timers.ts";
 import { currentHeader, ResumableWatch, throwIfCanceled, WatchGapError } from "../watch/resumable-watch.ts";
 import { type Subscription, subscribe } from "../watch/subscription.ts";
@@ -125,7 +125,7 @@ export function follow<V>(keyspace: Keyspace<V>, options: FollowOptions): Subscr
       try {
         const entries: Entry<V>[] = [];
         let header!: ResponseHeader;
-        for await (const page of readPages(client, range, { signal })) {
+        for await (const page of readPages(client, range, { signal, timeoutMs: loadTimeoutMs(failures) })) {
           header = page.header;
           entries.push(...page.pairs.flatMap((pair) => keyspace.validEntry(pair, options.onInvalid) ?? []));
         }

@@ -28,6 +28,8 @@ export interface Guard {
   readonly fencingToken: number;
   /** The ID of its lease. Keys that are attached to it are deleted together with it. */
   readonly leaseId: string;
+  /** Aborts only when it is no longer held. It limits the cleanup that follows a request to stop. */
+  readonly lossSignal?: AbortSignal;
 }
 
 /** Accepted by every method that writes keys. */
@@ -60,6 +62,9 @@ export async function commitGuarded(
 ): Promise<TxnResponse> {
   const { guard } = options;
   if (guard === undefined) return await client.invoke(KVService.methods.txn, request, options);
+  // A restore can bring back the key of a holder that has had a successor.
+  if (guard.lossSignal?.aborted)
+    throw new LeaseLostError(guard.leaseId, "has ended", guard.lossSignal.reason);
   const key = typeof guard.fullKey === "string" ? utf8Bytes(guard.fullKey) : guard.fullKey;
   const isHeld = comparison(key, "createRevision", "==", guard.createRevision);
   // The read tells a lost guard from a failed condition, and makes a transaction without writes

@@ -57,6 +57,11 @@ export async function repeatUntilAborted(
   }
 }
 
+/** On a narrow link, a page can need more than the client's timeout in every attempt. */
+export function loadTimeoutMs(failures: number): number | undefined {
+  return failures === 0 ? undefined : 10_000 * 2 ** Math.min(failures, 6);
+}
+
 /** A cache or a registration. */
 export interface BackgroundTask {
   /** Names the task in a report, as in `the cache of "config/"`. */

@@ -210,3 +210,21 @@ test("a watch that a proxy cancels for lack of a member is created again", async
   await once(a, "watch");
   assert.deepEqual(a.starts, [0, 11]);
 });
+
+test("a watch that cannot detect a restore relies on progress only after a compaction", async (t) => {
+  const { a, client } = setUp(t);
+  client.pool.replace(["a"]);
+  const responses = new ResumableWatch(client, { key }, { requestsProgress: true }).responses();
+  const progress = responses.next();
+  await once(a, "watch");
+  a.lastWatch!.send(encodeWatchResponse(createWatchResponse({ header: { ...header, revision: 50 } })));
+  await progress;
+  responses.next().catch(noop);
+  a.lastWatch!.fail(ERRORS.noLeader.code, ERRORS.noLeader.message);
+  await once(a, "watch");
+  a.lastWatch!.send(
+    encodeWatchResponse(createWatchResponse({ canceled: true, compactRevision: 40, header })),
+  );
+  await once(a, "watch");
+  assert.deepEqual(a.starts, [0, 11, 51]);
+});

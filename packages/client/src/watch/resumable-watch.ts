@@ -88,6 +88,10 @@ export class ResumableWatch {
   private stream: QueuedStream<WatchRequest, WatchResponse> | undefined;
   private freshness: Freshness | undefined;
   private nextRevision: number;
+  /** The revision after the last event, without the progress since. */
+  private afterLastEvent: number;
+  /** The position to fall back to, if the watch has resumed at `afterLastEvent`. */
+  private fallbackRevision = 0;
   /** The header with the highest revision so far. */
   private observed: ResponseHeader | undefined;
   /** Ends the watch. It was found by a read, while the stream showed nothing. */
@@ -100,6 +104,7 @@ export class ResumableWatch {
     this.request = request;
     this.options = options;
     this.nextRevision = request.startRevision ?? 0;
+    this.afterLastEvent = this.nextRevision;
     this.observed = options.observed;
   }
 
@@ -144,6 +149,7 @@ export class ResumableWatch {
       this.stream = stream;
       this.unanswered = undefined;
       const monitoring = childController(signal, client.closed);
+      if (requestsProgress && this.observed === undefined) this.rewind();
       const startRevision = this.nextRevision;
       try {
         stream.send({ case: "createRequest", value: { ...request, startRevision } });
@@ -152,6 +158,10 @@ export class ResumableWatch {
         while (stream.isReadable || (await this.waitForResponse(stream, isCreated))) {
           const response = stream.read();
           if (response === undefined) break;
+          if (response.compactRevision > 0 && this.fallbackRevision > startRevision) {
+            this.afterLastEvent = this.nextRevision = this.fallbackRevision;
+            break;
+          }
           if (response.canceled) {
             // Upstream's gRPC proxy rejects a new watch while it cannot reach its member.
             const { code, row } = cancelError(response);
@@ -166,6 +176,7 @@ export class ResumableWatch {
           if (this.isInDoubt(response.header)) await this.readRevision(CREATE_TIMEOUT_MS, signal);
           if (response.created) {
             this.nextRevision ||= (response.header?.revision ?? 0) + 1;
+            this.afterLastEvent ||= this.nextRevision;
             freshness?.onCreated(this.nextRevision - 1);
             if (freshness || requestsProgress) this.checkUntilAborted(monitoring.signal).catch(this.fail);
             isCreated = true;
@@ -281,11 +292,22 @@ export class ResumableWatch {
     this.stream?.cancel();
   };
 
+  /**
+   * A watch that does not detect restores would skip the new history up to its old position. So it
+   * resumes after its last event, as clientv3 does, unless that has been compacted.
+   */
+  private rewind(): void {
+    this.fallbackRevision = Math.max(this.fallbackRevision, this.nextRevision);
+    this.nextRevision = this.afterLastEvent;
+  }
+
   private advance({ header, events }: WatchResponse): void {
     const last = events.at(-1);
     const revision = last ? revisionOf(last) : (header?.revision ?? 0);
     // The progress of a lagging member can be behind this watch.
     this.nextRevision = Math.max(this.nextRevision, revision + 1);
+    if (last) this.afterLastEvent = this.nextRevision;
+    this.fallbackRevision = 0;
     if (header && this.observed && continues(header, this.observed)) this.observed = header;
   }
 }

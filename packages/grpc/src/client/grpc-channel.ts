@@ -59,6 +59,8 @@ export interface ChannelOptions {
 
 const FIRST_PAUSE_MS = 100;
 const PAUSE_MS_MAX = 5000;
+/** A refused connection costs the server nothing, and a lease may depend on a prompt return. */
+const REFUSED_PAUSE_MS_MAX = 1000;
 /** Flow-control windows for a server's responses. */
 const CONNECTION_WINDOW_BYTES = 8 * MIB;
 const STREAM_WINDOW_BYTES = MIB;
@@ -314,10 +316,12 @@ export class GrpcChannel {
     this.enter("failed", reason);
     if (this.closed) return;
     for (const call of [...this.waiting]) if (call.failsFast) call.fail(this.failureStatus);
+    const pauseMsMax = reason.includes("connection refused") ? REFUSED_PAUSE_MS_MAX : PAUSE_MS_MAX;
+    const pauseMs = Math.min(this.backoff.next(), pauseMsMax);
     this.timer = setTimeout(() => {
       this.timer = undefined;
       this.serveWaiting();
-    }, this.backoff.next());
+    }, pauseMs);
   }
 }
 
