@@ -4,6 +4,7 @@
  * Words select the files whose path contains one of them.
  *
  *     --name PATTERN         only the tests whose name matches the regular expression
+ *     --times                the CPU time of every process, and of each test above a second
  *     --watch                run again whenever a source file is saved
  *     --long                 all seeds, crash images and planted bugs instead of a sample
  *     --coverage             line coverage per package, and an HTML report in coverage/
@@ -41,6 +42,7 @@ const { values, positionals: words } = readFlags({
   options: {
     e2e: { type: "boolean" },
     name: { type: "string" },
+    times: { type: "boolean", default: false },
     watch: { type: "boolean" },
     long: { type: "boolean" },
     coverage: { type: "boolean" },
@@ -52,6 +54,7 @@ const { values, positionals: words } = readFlags({
 const options = {
   jobs: positiveNumber("--jobs", values.jobs),
   idleTimeoutMs: positiveNumber("--timeout", values.timeout) * 1000,
+  showsTimes: values.times,
   allowedSkips: new RegExp(values["allow-skips"]),
   ...(values.name !== undefined && { namePattern: new RegExp(values.name) }),
 };

@@ -1,9 +1,9 @@
 /**
  * Runs test files with `node:test`, in child processes (see `batches.ts`), and reports the results:
- * failures in full, every skipped test or suite by name, the slowest files, and `N passed, N
+ * failures in full, every skipped test or suite by name, where the time went, and `N passed, N
  * failed`.
  */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { run } from "node:test";
@@ -11,8 +11,9 @@ import type { TestEvent } from "node:test/reporters";
 import { pathToFileURL } from "node:url";
 import { inspect } from "node:util";
 import { batchesOf } from "./batches.ts";
+import type { CpuRecord } from "./cpu-meter.ts";
 
-const SLOWEST_SHOWN = 10;
+const COSTLIEST_SHOWN = 10;
 /** The name of the last test of a batch. It passes only if the process got that far. */
 const END_OF_BATCH = "end of the batch";
 /** Node 20 reports the tests that a name pattern excludes as skipped, with this reason. */
@@ -30,6 +31,15 @@ export interface RunOptions {
   readonly allowedSkips?: RegExp;
   /** Runs only the tests whose name matches. The run fails if there is none. */
   readonly namePattern?: RegExp;
+  /** Lists the times of all processes, and of each test above a second of CPU time. */
+  readonly showsTimes?: boolean;
+}
+
+/** A process that has ended. */
+interface Finished {
+  readonly name: string;
+  readonly entry: string;
+  readonly seconds: number;
 }
 
 type Result<Type> = Extract<TestEvent, { type: Type }>["data"];
@@ -39,25 +49,29 @@ export async function runFiles(files: readonly string[], options: RunOptions): P
   print(`running ${files.length} test files\n`);
   const report = new Report(options.allowedSkips);
   const queue = batchesOf(files);
-  const finished: { name: string; seconds: number }[] = [];
+  const directory = mkdtempSync(join(tmpdir(), "test-run-"));
+  const cpuLog = startCpuMeter(directory);
+  const finished: Finished[] = [];
+  let batches = 0;
   const work = async () => {
     for (let batch = queue.shift(); batch !== undefined; batch = queue.shift()) {
       const startMs = performance.now();
       const [file, ...others] = batch as [string, ...string[]];
+      const entry = others.length === 0 ? file : join(directory, `batch-${batches++}.mjs`);
       if (others.length === 0)
         for await (const event of eventsOf(file, options)) print(report.onEvent(event, file));
-      else if (!(await runBatch(batch, report, options))) queue.push(...batch.map((file) => [file]));
+      else {
+        const hasEnded = await runBatch(batch, entry, report, options);
+        if (!hasEnded) queue.push(...batch.map((file) => [file]));
+      }
       const name = `${relative(".", file)}${others.length > 0 ? ` and ${others.length} more` : ""}`;
-      finished.push({ name, seconds: (performance.now() - startMs) / 1000 });
+      finished.push({ name, entry, seconds: (performance.now() - startMs) / 1000 });
       if (process.stdout.isTTY) print(`${queue.length} processes to go`);
     }
   };
   await Promise.all(Array.from({ length: options.jobs }, work));
-  if (finished.length > SLOWEST_SHOWN) {
-    print("slowest files:\n");
-    for (const { name, seconds } of finished.sort((a, b) => b.seconds - a.seconds).slice(0, SLOWEST_SHOWN))
-      print(`${seconds.toFixed(1).padStart(8)} s  ${name}\n`);
-  }
+  if (options.showsTimes || finished.length > COSTLIEST_SHOWN) printTimes(finished, cpuLog, options);
+  rmSync(directory, { recursive: true });
   print(report.summary());
   if (options.namePattern === undefined || report.passed + report.failed > 0) return report.failed === 0;
   print(`no test that ran matches ${options.namePattern}\n`);
@@ -68,9 +82,12 @@ export async function runFiles(files: readonly string[], options: RunOptions): P
  * Runs files in one process. Returns false if it failed outside of a test, exited or hung. That
  * counts as one failure, and the caller must run the files separately to get their results.
  */
-async function runBatch(files: readonly string[], report: Report, options: RunOptions): Promise<boolean> {
-  const directory = mkdtempSync(join(tmpdir(), "test-batch-"));
-  const entry = join(directory, "batch.mjs");
+async function runBatch(
+  files: readonly string[],
+  entry: string,
+  report: Report,
+  options: RunOptions,
+): Promise<boolean> {
   const lines = [
     'import { beforeEach, test } from "node:test";',
     'import { setImmediate } from "node:timers/promises";',
@@ -81,11 +98,7 @@ async function runBatch(files: readonly string[], report: Report, options: RunOp
   ];
   writeFileSync(entry, lines.join("\n"));
   const events: TestEvent[] = [];
-  try {
-    for await (const event of eventsOf(entry, options)) events.push(event);
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
+  for await (const event of eventsOf(entry, options)) events.push(event);
   const isEnd = ({ type, data }: TestEvent) => type === "test:pass" && data.name === END_OF_BATCH;
   if (events.some(isEnd) && !events.some(({ type, data }) => type === "test:fail" && data.name === entry)) {
     for (const event of events) if (!isEnd(event)) print(report.onEvent(event, entry));
@@ -103,6 +116,32 @@ async function runBatch(files: readonly string[], report: Report, options: RunOp
     `FAILED a process with several test files did not end normally; each will run again alone\n${details}\n\n`,
   );
   return false;
+}
+
+/** Returns the file to which the test processes will write their times. */
+function startCpuMeter(directory: string): string {
+  const path = join(directory, "cpu.jsonl");
+  writeFileSync(path, "");
+  process.env.ETCD_TS_CPU_LOG = path;
+  // The meter is TypeScript, so it needs the loader that the options of this process pass on.
+  if (process.execArgv.length > 0)
+    process.execArgv.push("--import", new URL("./cpu-meter.ts", import.meta.url).href);
+  return path;
+}
+
+function printTimes(finished: readonly Finished[], cpuLog: string, { showsTimes }: RunOptions): void {
+  const lines = readFileSync(cpuLog, "utf8").split("\n").slice(0, -1);
+  const records = lines.map((line): CpuRecord => JSON.parse(line));
+  // A process that was killed has no record.
+  const rows = finished.map((it) => ({ ...it, cpu: records.find(({ entry }) => entry === it.entry) }));
+  rows.sort((a, b) => (b.cpu?.seconds ?? b.seconds) - (a.cpu?.seconds ?? a.seconds));
+  const column = (seconds: number | undefined) => (seconds?.toFixed(1) ?? "?").padStart(8);
+  print("     CPU elapsed  (seconds)\n");
+  for (const { name, seconds, cpu } of showsTimes ? rows : rows.slice(0, COSTLIEST_SHOWN)) {
+    print(`${column(cpu?.seconds)}${column(seconds)}  ${name}\n`);
+    for (const test of cpu?.tests ?? []) print(`${column(test.seconds)}${" ".repeat(12)}${test.name}\n`);
+  }
+  print(`${column(records.reduce((sum, { seconds }) => sum + seconds, 0))}${" ".repeat(10)}in all\n`);
 }
 
 /** On a terminal, the text replaces the progress message. */
