@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ANONYMOUS_MEMORY, type ByteAccount, ByteBudget, type Precedence } from "./byte-budget.ts";
+import { ANONYMOUS_BYTES_MAX, type ByteAccount, ByteBudget, type Precedence } from "./byte-budget.ts";
 import { SeededRandom } from "./random.ts";
 
 test("a full budget evicts the account that retains most, and others continue", () => {
@@ -92,7 +92,7 @@ test("anonymous connections that hold much share a small budget, which spares a 
   const crowd = Array.from({ length: 2000 }, () => connect(budget, "crowd", "anonymous", 50_000));
   for (let i = 0; i < 100; i++) connect(budget, `host ${i}`, "anonymous", 1_000_000);
   assert.ok(crowd.every(({ closed }) => !closed));
-  assert.ok(budget.heldBytes < 2000 * 50_000 + 2 * ANONYMOUS_MEMORY.value);
+  assert.ok(budget.heldBytes < 2000 * 50_000 + 2 * ANONYMOUS_BYTES_MAX);
 });
 
 test("room for connections is made at the address that has the most, and the oldest goes first", () => {
@@ -130,7 +130,7 @@ test("the sums of the budget stay exact through promotions, evictions and closes
       budget.excessBytes,
       [...budget.anonymous].reduce((bytes, it) => bytes + it.excessBytes, 0),
     );
-    assert.ok(budget.heldBytes <= budget.bytesMax && budget.excessBytes <= ANONYMOUS_MEMORY.value);
+    assert.ok(budget.heldBytes <= budget.bytesMax && budget.excessBytes <= ANONYMOUS_BYTES_MAX);
   }
 });
 
@@ -139,5 +139,5 @@ test("large requests of a few connections do not cause a search among thousands 
   for (let i = 0; i < 6400; i++) connect(budget, `host ${i}`, "anonymous", 66_000);
   const searches = t.mock.method(budget.anonymous, Symbol.iterator);
   for (let i = 0; i < 1000; i++) connect(budget, `large ${i}`, "anonymous", 2_000_000);
-  assert.ok(searches.mock.callCount() < 20 && budget.excessBytes <= ANONYMOUS_MEMORY.value);
+  assert.ok(searches.mock.callCount() < 20 && budget.excessBytes <= ANONYMOUS_BYTES_MAX);
 });

@@ -19,19 +19,15 @@
  */
 
 import { assert } from "./assert.ts";
-import type { Limit } from "./limit.ts";
 
 /** Who is at the other end of a connection. `anonymous`: it has not authenticated yet. */
 export type Precedence = "anonymous" | "client" | "peer";
 
-export const ANONYMOUS_MEMORY: Limit = {
-  name: "memory of anonymous connections beyond 64 KiB each",
-  value: 8 * 1024 * 1024,
-  unit: "bytes",
-  reason: "A handshake or a login needs little, and anybody can leave requests incomplete.",
-  whenFull:
-    "calls of the address with the largest and oldest backlog fail with `invalid auth token`, or its connections are closed",
-};
+/**
+ * Anonymous connections share this much memory beyond 64 KiB each. A handshake or a login needs
+ * little, and anybody can leave requests incomplete.
+ */
+export const ANONYMOUS_BYTES_MAX = 8 * 1024 * 1024;
 const ANONYMOUS_ALLOWANCE_BYTES = 65_536;
 /** Up to this share of the budget, anonymous connections are evicted only by their score. */
 const ANONYMOUS_SHARE = 1 / 16;
@@ -66,7 +62,7 @@ export class ByteBudget {
   /** In the order of their arrival. */
   readonly anonymous = new Set<ByteOwner>();
   anonymousBytes = 0;
-  /** The part of `anonymousBytes` that counts toward {@link ANONYMOUS_MEMORY}. */
+  /** The part of `anonymousBytes` that counts toward {@link ANONYMOUS_BYTES_MAX}. */
   excessBytes = 0;
   /** Called when an anonymous connection of this host is closed, or loses calls, to make room. */
   onEviction: (host: string) => void = () => {};
@@ -107,16 +103,16 @@ export class ByteBudget {
 
   /** Called by accounts that have taken memory. `taker` is the owner of that account. */
   relieve(taker: ByteOwner | undefined): void {
-    if (this.excessBytes <= ANONYMOUS_MEMORY.value && this.heldBytes <= this.bytesMax) return;
+    if (this.excessBytes <= ANONYMOUS_BYTES_MAX && this.heldBytes <= this.bytesMax) return;
     if (taker?.precedence === "anonymous" && taker.excessBytes > 0 && --this.untilSearch > 0) {
       this.cutOffs++;
       this.onEviction(taker.host);
       taker.shedExcess();
     }
-    if (this.excessBytes > ANONYMOUS_MEMORY.value)
+    if (this.excessBytes > ANONYMOUS_BYTES_MAX)
       this.evictAnonymous(
         (owner) => (owner.excessBytes > 0 ? 1 + owner.score : 0),
-        () => this.excessBytes <= (1 - 8 * SHED_SHARE) * ANONYMOUS_MEMORY.value,
+        () => this.excessBytes <= (1 - 8 * SHED_SHARE) * ANONYMOUS_BYTES_MAX,
         (owner) => owner.shedExcess(),
       );
     while (this.heldBytes > this.bytesMax) {

@@ -13,7 +13,6 @@ export * from "./first-index.ts";
 export { APPLY_SECONDS, DISK_SECONDS, exponentialBounds, Histogram } from "./histogram.ts";
 export * from "./human-text.ts";
 export * from "./input-buffer.ts";
-export * from "./limit.ts";
 export * from "./logger.ts";
 export {
   counter,
@@ -41,7 +40,6 @@ export { loadKoffi } from "./real-koffi.ts";
 export * from "./real-map-key.ts";
 export {
   bufferBytesOf,
-  CLIENT_MEMORY,
   clientBytesOf,
   hasMemoryForCheckpoints,
   logBytesOf,

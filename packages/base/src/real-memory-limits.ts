@@ -1,7 +1,6 @@
 /** Default limits of the memory for values and for clients, as shares of the available memory. */
 
 import { totalmem } from "node:os";
-import type { Limit } from "./limit.ts";
 
 const MEGABYTE = 1024 * 1024;
 /**
@@ -55,24 +54,18 @@ export function hasMemoryForCheckpoints(memoryBytes: number): boolean {
 const CLIENT_SHARE = 1 / 8;
 const CLIENT_BYTES_MIN = 64 * MEGABYTE;
 
-export const CLIENT_MEMORY: Limit = {
-  name: "memory of all connections",
-  value: 1024 * MEGABYTE,
-  valueText: "an eighth of the memory, from 64 MiB to 1 GiB; less with under 240 MiB of memory",
-  unit: "bytes",
-  reason:
-    "Incomplete requests, unread responses and open watches hold memory for as long as the client chooses.",
-  whenFull:
-    "anonymous connections are closed. Then the heaviest calls of the client with the largest and oldest backlog fail with Unavailable. If no call is to blame, the connection is closed",
-  flag: "--client-memory-megabytes",
-};
+/**
+ * Incomplete requests, unread responses and open watches hold memory for as long as the client
+ * chooses. By default, all connections together get at most this much.
+ */
+const CLIENT_BYTES_MAX = 1024 * MEGABYTE;
 
 /** The limit in bytes for a value of `--client-memory-megabytes`. */
 export function clientBytesOf(megabytes: number, memoryBytes: number): number {
   if (megabytes > 0) return megabytes * MEGABYTE;
   const share = Math.floor(memoryBytes * CLIENT_SHARE);
   const bytesMin = Math.min(CLIENT_BYTES_MIN, 4 * bufferBytesOf(memoryBytes));
-  return Math.min(Math.max(share, bytesMin), CLIENT_MEMORY.value);
+  return Math.min(Math.max(share, bytesMin), CLIENT_BYTES_MAX);
 }
 
 /** The memory that this process can use: that of the machine, or the limit of its control group. */

@@ -10,7 +10,14 @@ import { type Call, ResponsePipe, Router, type StreamCall } from "@etcd-ts/grpc"
 import { type Exchange, type Handler, NO_SNIFF, PLAIN_TEXT, respondWithError } from "@etcd-ts/http";
 import { Gateway } from "@etcd-ts/json-gateway";
 import { Code, decodeClientRequest, ERRORS, EtcdError, type Method, statusOf } from "@etcd-ts/proto";
-import { FURTHER_REQUESTS_BYTES, PAGES_IN_FLIGHT } from "./limits.ts";
+
+/**
+ * Relayed requests for `/metrics` and `/livez` need no login, and each one holds a connection to
+ * another member.
+ */
+const PAGES_IN_FLIGHT = 32;
+/** The requests of a watch stream after the first are not subject to flow control. */
+const FURTHER_REQUESTS_BYTES = 64 * 1024;
 
 /** Selects a member by one of its advertised client URLs. */
 export const MEMBER_HEADER = "grpc-metadata-member";
@@ -69,7 +76,7 @@ export function relay({ client, httpGet, methods, budget, resolve, onUnexpected 
     const onMessage = (request: Uint8Array) => {
       if (send) {
         furtherBytes += request.length + REQUEST_OVERHEAD_BYTES;
-        if (method.name === "Watch" && furtherBytes <= FURTHER_REQUESTS_BYTES.value) return send(request);
+        if (method.name === "Watch" && furtherBytes <= FURTHER_REQUESTS_BYTES) return send(request);
         onCancel();
         return call.fail(Code.InvalidArgument, "the console relays no more requests on this stream");
       }
@@ -89,7 +96,7 @@ export function relay({ client, httpGet, methods, budget, resolve, onUnexpected 
 
   let pagesInFlight = 0;
   async function forwardPage(exchange: Exchange, path: string) {
-    if (pagesInFlight === PAGES_IN_FLIGHT.value) return respondWithError(exchange, 429, "too many requests");
+    if (pagesInFlight === PAGES_IN_FLIGHT) return respondWithError(exchange, 429, "too many requests");
     const controller = new AbortController();
     const timer = setTimeout(() => controller.abort(), PAGE_TIMEOUT_MS).unref();
     exchange.onDisconnect = () => controller.abort();

@@ -5,8 +5,7 @@ export { defaultHost, fillDefaults, fillInitialCluster } from "./config/defaults
 export { LoggedStartError } from "./config/start-checks.ts";
 export { UNSET_ADVERTISE_CLIENT_URLS, validate } from "./config/validate.ts";
 export { SERVER_VERSION, versionText } from "./config/version.ts";
-export { USAGE_LIMITS } from "./features/top/usage-service.ts";
-export { FeatureGates, GATE_NAMES, GATES, type Gate, type GateName } from "./flags/feature-gates.ts";
+export { FeatureGates } from "./flags/feature-gates.ts";
 export type { Flag } from "./flags/flag.ts";
 export { FlagSet, parseArguments, setFromVariable } from "./flags/flag-set.ts";
 export { helpText, USAGE } from "./flags/help.ts";
@@ -32,10 +31,8 @@ export {
   oldNameWarning,
   RENAMED,
 } from "./flags/old-flags.ts";
-export { OWN_FLAGS } from "./flags/operation-flags.ts";
 export { FILE_SETTINGS } from "./flags/security-flags.ts";
 export {
-  FLAG_GROUPS,
   FLAG_NAMES,
   FLAGS,
   type FlagName,
@@ -45,8 +42,6 @@ export {
   type Settings,
   settingKey,
 } from "./flags/server-flags.ts";
-export { DESCRIPTORS_LEFT_BY_CLIENTS } from "./host/connection-limits.ts";
 export { type RunningServer, runServer } from "./host/run-server.ts";
 export { type EtcdCluster, startCluster } from "./library/cluster.ts";
 export { type EtcdServer, startEtcd } from "./library/server.ts";
-export { ETCD_LIMITS, REQUEST_LIMITS } from "./limits.ts";

@@ -13,7 +13,6 @@ export {
 export { LocalChannel } from "./client/local-channel.ts";
 export type { CallStatus } from "./client/response-head.ts";
 export { HpackDecoder } from "./http2/hpack-decoder.ts";
-export { GRPC_LIMITS } from "./limits.ts";
 export { timeoutToMs } from "./message/timeout.ts";
 export { DEFAULT_SERVER_OPTIONS, GrpcServer, SocketPeer } from "./server/grpc-server.ts";
 export * from "./server/local-call.ts";

@@ -19,7 +19,6 @@ export {
 export { type HttpService, httpService } from "./http-service.ts";
 export { firstValue, hasWord } from "./http1/header-fields.ts";
 export { Http1Server, type Http1ServerOptions, type RequestHandler } from "./http1/http1-server.ts";
-export { HTTP1_LIMITS } from "./http1/limits.ts";
 export type { BodyFraming, RequestHead } from "./http1/request-head.ts";
 export type { ResponseField } from "./http1/response-head.ts";
 export type { BodyListener, ServedRequest, TakenSocket } from "./http1/served-request.ts";
@@ -33,4 +32,4 @@ export {
   processMemory,
 } from "./metrics/process-families.ts";
 export { addProfiles } from "./pprof/pprof.ts";
-export { cleanPath, htmlText, parseTarget, Routes, serveRequest, TARGET_LENGTH } from "./routes.ts";
+export { cleanPath, htmlText, parseTarget, Routes, serveRequest } from "./routes.ts";

@@ -4,16 +4,11 @@
  * without its slash.
  */
 
-import { type Limit, withActivity } from "@etcd-ts/base";
+import { withActivity } from "@etcd-ts/base";
 import { type Exchange, type Handler, type RequestUrl, respondWithError } from "./exchange.ts";
 
-export const TARGET_LENGTH: Limit = {
-  name: "path and query of an HTTP request",
-  value: 16_384,
-  unit: "bytes",
-  reason: "Long paths are slow to decode, and none is valid.",
-  whenFull: "414",
-};
+/** A longer path and query would be slow to decode, and none is valid. */
+const TARGET_LENGTH = 16_384;
 
 const REDIRECT = 307;
 const HTML: readonly [string, string] = ["Content-Type", "text/html; charset=utf-8"];
@@ -54,7 +49,7 @@ export function serveRequest(
   pass: (url: RequestUrl) => RequestUrl | undefined = (url) => url,
 ): void {
   if (exchange.method === "OPTIONS" && exchange.target === "*") return exchange.respond(200, [], "");
-  if (exchange.target.length > TARGET_LENGTH.value) return respondWithError(exchange, 414, "URI Too Long");
+  if (exchange.target.length > TARGET_LENGTH) return respondWithError(exchange, 414, "URI Too Long");
   const url = parseTarget(exchange.target);
   if (url === undefined) return exchange.respond(400, [], "");
   const passed = pass(url);

@@ -3,5 +3,4 @@
 export { Gateway } from "./gateway.ts";
 export { GatewaySockets } from "./gateway-socket.ts";
 export { JsonPrinter } from "./json-printer.ts";
-export { GATEWAY_LIMITS } from "./limits.ts";
 export { messagePlan } from "./message-plan.ts";

@@ -5,17 +5,11 @@
  * reader is gone or the disk is full, lines are lost, but the server continues.
  */
 import { fstatSync, openSync, writeSync } from "node:fs";
-import type { Limit } from "@etcd-ts/base";
 import { isWritable } from "@etcd-ts/base";
 import type { LogOutput } from "./line-logger.ts";
 
-export const LOG_BACKLOG: Limit = {
-  name: "log lines that wait for their reader",
-  value: 1_048_576,
-  unit: "bytes",
-  reason: "A stalled reader would block the server, or fill its memory.",
-  whenFull: "further lines are dropped, and one line reports how many",
-};
+/** Lines beyond this backlog are dropped, since a stalled reader would fill the memory. */
+const LOG_BACKLOG_BYTES = 1_048_576;
 
 /** If a descriptor is ready, it accepts this many bytes without blocking. */
 const CHUNK_BYTES = 4096;
@@ -46,7 +40,7 @@ export class FdOutput implements LogOutput {
 
   constructor(
     fd: number,
-    { droppedLine = () => "", backlogBytesMax = LOG_BACKLOG.value }: FdOutputOptions = {},
+    { droppedLine = () => "", backlogBytesMax = LOG_BACKLOG_BYTES }: FdOutputOptions = {},
   ) {
     this.fd = fd;
     this.droppedLine = droppedLine;

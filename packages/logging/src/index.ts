@@ -1,6 +1,6 @@
 /** The structured log of a server: levels, sampling, outputs and rotation. */
 
-export { drainOutputs, LOG_BACKLOG } from "./fd-output.ts";
+export { drainOutputs } from "./fd-output.ts";
 export { isPersonReading, jsonLine, type LineFormat, log, plainLine, timeText } from "./line-format.ts";
 export { LineLogger, parseLevel } from "./line-logger.ts";
 export { defaultLog, openLog } from "./open-log.ts";

@@ -32,9 +32,9 @@ test("raft's messages do not wait behind forwarded requests that the leader hold
     network.stop();
     server.close().closeAllConnections();
   });
-  for (let job = 0; job < PEER_CONNECTIONS.value; job++)
+  for (let job = 0; job < PEER_CONNECTIONS; job++)
     network.callPeer({ job, to: 2n, request: { kind: "renew-lease", lease: 1n } });
-  await until(() => paths.filter((path) => path === "/leases").length === PEER_CONNECTIONS.value);
+  await until(() => paths.filter((path) => path === "/leases").length === PEER_CONNECTIONS);
   network.send([new Message(MessageType.HeartbeatResp, 2n, 1n)]);
   await until(() => paths.includes("/raft"));
 });

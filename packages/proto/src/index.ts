@@ -8,7 +8,7 @@ export * from "./errors/error-table.ts";
 export * from "./errors/etcd-error.ts";
 export * from "./gen/index.ts";
 export * from "./nested-txns.ts";
-export { DEFAULT_PREFIXES, PREFIX_LIMITS, PrefixTable } from "./prefix-table.ts";
+export { DEFAULT_PREFIXES, PrefixTable } from "./prefix-table.ts";
 export * from "./raft-request.ts";
 export * from "./raftpb/index.ts";
 export * from "./service.ts";

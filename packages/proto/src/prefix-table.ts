@@ -6,29 +6,14 @@
  * size of the largest evicted one, so a group with over 0.05% of all bytes is never lost.
  */
 
-import { EMPTY_BYTES, keyBytes, keyString, type Limit } from "@etcd-ts/base";
+import { EMPTY_BYTES, keyBytes, keyString } from "@etcd-ts/base";
 import { createPrefixUsage, type PrefixesRequest, type PrefixUsage } from "./gen/usage.ts";
 
+/** Every key can have its own prefix. At this many, the smaller half is evicted. */
 const GROUPS_MAX = 4096;
+/** A longer prefix is truncated, since a key can be as large as a request. */
 const NAME_BYTES_MAX = 512;
 const SLASH = 0x2f;
-
-export const PREFIX_LIMITS: readonly Limit[] = [
-  {
-    name: "prefixes that one scan tracks",
-    value: GROUPS_MAX,
-    unit: "count",
-    reason: "Every key can have its own prefix.",
-    whenFull: "The smaller half is evicted. Rows become lower bounds, and the total stays exact.",
-  },
-  {
-    name: "length of a tracked prefix",
-    value: NAME_BYTES_MAX,
-    unit: "bytes",
-    reason: "A key can be as large as a request.",
-    whenFull: "The prefix is truncated.",
-  },
-];
 
 export const DEFAULT_PREFIXES: PrefixesRequest = { prefix: EMPTY_BYTES, depth: 2, limit: 20 };
 

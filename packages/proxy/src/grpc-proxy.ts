@@ -137,7 +137,7 @@ function createServer(flags: GrpcProxyFlags, logger: Logger): GrpcServer {
     maxConcurrentStreams:
       Math.min(flags["max-concurrent-streams"], maxConcurrentStreams) || maxConcurrentStreams,
     maxReceiveMessageBytes: Math.max(flags["max-send-bytes"], maxReceiveMessageBytes),
-    maxHeaderListBytes: METADATA_BYTES.value,
+    maxHeaderListBytes: METADATA_BYTES,
     budget: new ByteBudget(clientBytesOf(0, memoryOfProcess())),
     // Only the members can check a token.
     isAuthenticated: () => true,

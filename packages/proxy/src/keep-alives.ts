@@ -32,10 +32,9 @@ export class KeepAlives {
     let responded = Promise.resolve();
     let pending = 0;
     let isBlocked = false;
-    const updateFlow = () =>
-      isBlocked || pending >= STREAM_KEEP_ALIVES.value ? call.pause() : call.resume();
+    const updateFlow = () => (isBlocked || pending >= STREAM_KEEP_ALIVES ? call.pause() : call.resume());
     const respond = async (message: Uint8Array, previous: Promise<void>) => {
-      if (this.pendingTotal >= KEEP_ALIVES.value) return call.fail(Code.Unavailable, "too many keep-alives");
+      if (this.pendingTotal >= KEEP_ALIVES) return call.fail(Code.Unavailable, "too many keep-alives");
       const renewal = this.renew(callerOf(call), decodeClientRequest(leaseKeepAlive, message).id);
       this.pendingTotal++;
       const response = await renewal.finally(() => this.pendingTotal--);
@@ -54,7 +53,7 @@ export class KeepAlives {
             call.fail(Code.Unavailable, error.message);
           else failCall(call, error, { isStream: true });
         });
-        if (++pending >= STREAM_KEEP_ALIVES.value) call.pause();
+        if (++pending >= STREAM_KEEP_ALIVES) call.pause();
       },
       onHalfClose: () => void responded.then(() => call.end()),
       onCancel() {},

@@ -51,7 +51,7 @@ export class RangeCache {
   /** Keeps the response to a `request` for `range` that has just been sent, if there is room. */
   async load(request: Uint8Array, range: KeyRange, pending: Promise<Uint8Array>): Promise<Uint8Array> {
     this.misses++;
-    if (request.length > CACHED_REQUEST_BYTES.value) return pending;
+    if (request.length > CACHED_REQUEST_BYTES) return pending;
     this.maybeExpire();
     const id = keyString(request);
     const entry = this.entries.get(id) ?? this.maybeAdd(id, range);
@@ -87,7 +87,7 @@ export class RangeCache {
 
   private maybeAdd(id: string, range: KeyRange): Entry | undefined {
     // The bounds are a second copy of the request.
-    if (this.size >= CACHE_ENTRIES.value || !this.maybeGrow(2 * id.length)) return undefined;
+    if (this.size >= CACHE_ENTRIES || !this.maybeGrow(2 * id.length)) return undefined;
     const { lo, hi } = boundsOf(range);
     const entry: Entry = { lo, hi, id, response: undefined };
     const key = range.rangeEnd?.length ? NO_END : lo;
@@ -97,7 +97,7 @@ export class RangeCache {
   }
 
   private maybeGrow(bytes: number): boolean {
-    const fits = this.bytes + bytes <= CACHE_BYTES.value;
+    const fits = this.bytes + bytes <= CACHE_BYTES;
     if (fits) this.bytes += bytes;
     return fits;
   }

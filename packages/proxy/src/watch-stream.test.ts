@@ -56,7 +56,7 @@ test("the suspended watchers of a stream resume in slices", async (t) => {
   client.isReading = false;
   const events = [new Uint8Array(0), new Uint8Array(0)] as const;
   watchers[0]!.onEvents(header, [events]);
-  const large = encodeFields({ events: [new Uint8Array(WATCH_BACKLOG_BYTES.value)] });
+  const large = encodeFields({ events: [new Uint8Array(WATCH_BACKLOG_BYTES)] });
   watchers[0]!.onEvents(header, [[events[0], large]]);
   for (const watcher of watchers) watcher.onEvents(header, [events]);
   client.isReading = true;

@@ -191,7 +191,7 @@ export class WatchStream implements StreamListener {
     for (const [head, body] of fragments)
       this.sendParts([head, watcher.encodedId, body], fragments === this.counted ? 0 : body.length);
     if (this.backlogBytes > 0) this.counted = fragments;
-    if (this.backlogBytes <= WATCH_BACKLOG_BYTES.value) return;
+    if (this.backlogBytes <= WATCH_BACKLOG_BYTES) return;
     watcher.group?.remove(watcher);
     this.suspended.add(watcher);
   }

@@ -31,7 +31,7 @@ export type { AutoCompactionMode } from "./leader/auto-compaction.ts";
 export type { LeaseTimes, PeerCall, PeerRequest, PeerResponse } from "./leader/peer-calls.ts";
 export type { LeaseRecord } from "./lease/lease.ts";
 export { Lessor, type LessorOptions } from "./lease/lessor.ts";
-export { CORE_LIMITS, requestTimeoutMs } from "./limits.ts";
+export { requestTimeoutMs } from "./limits.ts";
 export { type DatabaseSizes, hex, MemberLogger, sizeFields } from "./log/member-logger.ts";
 export { isExactFor, type SlowRequestLimits, SlowRequests } from "./log/slow-requests.ts";
 export { computeClusterId, computeMemberId } from "./membership/identity.ts";

@@ -18,7 +18,6 @@ export { FailoverUrls } from "./dial/failover-urls.ts";
 export { type HttpProxy, proxyFor, proxyHeaders } from "./dial/proxy.ts";
 export { PREFACE } from "./port/http2-preface.ts";
 export type { InputGate } from "./port/input-gate.ts";
-export { PORT_LIMITS } from "./port/limits.ts";
 export { ListeningSocket } from "./port/listening-socket.ts";
 export { boundUrl, openSocket } from "./port/open-socket.ts";
 export {
@@ -37,7 +36,6 @@ export { ListenerError } from "./tls/files.ts";
 export { ClientIdentity, ServerIdentity } from "./tls/identity.ts";
 export { commonName } from "./tls/names.ts";
 export { checkKeyPair, parseCertificates } from "./tls/pem.ts";
-export { TLS_OVERHEAD } from "./tls/record-overhead.ts";
 export { RevocationFile } from "./tls/revocation.ts";
 export { type CertificatePaths, ensureSelfSigned } from "./tls/self-signed.ts";
 export { checkHttp2Suites, tlsSettings } from "./tls/settings.ts";

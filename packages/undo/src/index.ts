@@ -14,7 +14,6 @@ export { kubernetesRisks } from "./kubernetes.ts";
 export {
   type Change,
   mustAgree,
-  PLAN_BYTES,
   type Plan,
   planUndo,
   revisionsName,

@@ -3,7 +3,7 @@
  * A plan has no state outside the cluster, so a new plan continues an interrupted one.
  */
 
-import { compareBytes, concatBytes, equalBytes, keyBytes, keyString, type Limit } from "@etcd-ts/base";
+import { compareBytes, concatBytes, equalBytes, keyBytes, keyString } from "@etcd-ts/base";
 import { ZERO } from "@etcd-ts/client/keyspace";
 import type { KeyValue } from "@etcd-ts/proto";
 import {
@@ -65,13 +65,8 @@ export interface Plan {
   isHistoryComplete: boolean;
 }
 
-export const PLAN_BYTES: Limit = {
-  name: "memory for a plan",
-  value: 512 * 1024 * 1024,
-  unit: "bytes",
-  reason: "the plan holds the selected keys and their old values, in `etcdctl` or in the browser",
-  whenFull: "nothing is changed; undo one prefix at a time",
-};
+/** A plan holds the selected keys and their old values, in `etcdctl` or in the browser. */
+export const PLAN_BYTES = 512 * 1024 * 1024;
 const OVERHEAD_BYTES = { change: 400, event: 100 };
 const LEASE_CALLS_MAX = 32;
 
@@ -86,8 +81,7 @@ export async function planUndo(cluster: Cluster, request: UndoRequest): Promise<
   let bytes = 0;
   function reserve(more: number): void {
     bytes += more;
-    if (bytes > PLAN_BYTES.value)
-      throw new Error("the plan exceeds 512 MiB; undo a part of the keys at a time");
+    if (bytes > PLAN_BYTES) throw new Error("the plan exceeds 512 MiB; undo a part of the keys at a time");
   }
 
   /** For each key, the revision to undo. */

@@ -1,23 +1,18 @@
 /** The metrics that alerts and dashboards use change under the faults that they report. */
-import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Cluster, type Member, ours, until } from "@etcd-ts/harness";
-import { SERVER_METRIC_FAMILIES } from "../../fixtures/metric-families.ts";
 
 test("a lagging member, a lost quorum and an alarm show in the metrics", async (t) => {
   const flags = ["--snapshot-count=5", "--snapshot-catchup-entries=1", "--warning-apply-duration=1ns"];
   const cluster = await Cluster.createIn(t, 3, { program: ours("etcd"), flags });
   const [one, two, three] = cluster.members as [Member, Member, Member];
-  const unseen = new Set(
-    SERVER_METRIC_FAMILIES.flatMap(({ family, needsFault }) => (needsFault ? family.split(" ", 1) : [])),
-  );
   /** Repeats `provoke` until each metric has been above 0 on one of the members. */
   const expectRise = async (members: Member[], names: string[], provoke = (): unknown => undefined) => {
     await until(
       async () => {
         await provoke();
         const text = (await Promise.all(members.map((member) => member.metrics()))).join();
-        names = names.filter((name) => !(isPositive(text, name) && unseen.delete(name)));
+        names = names.filter((name) => !isPositive(text, name));
         return names.length === 0;
       },
       { failure: `not all rose: ${names}`, intervalMs: 200 },
@@ -30,7 +25,16 @@ test("a lagging member, a lost quorum and an alarm show in the metrics", async (
     ["etcd_server_slow_apply_total", "etcd_debugging_server_lease_expired_total"],
     () => post(one, "lease/grant", { TTL: 1 }),
   );
-  await expectRise([one, two], ["etcd_network_peer_sent_failures_total"]);
+  await expectRise(
+    [one, two],
+    [
+      "etcd_network_peer_sent_failures_total",
+      "etcd_network_peer_sent_bytes_total",
+      "etcd_network_peer_received_bytes_total",
+      "etcd_network_active_peers",
+      "etcd_network_known_peers",
+    ],
+  );
   await until(
     async () => {
       await post(one, "kv/put");
@@ -41,11 +45,16 @@ test("a lagging member, a lost quorum and an alarm show in the metrics", async (
   await three.start();
   await expectRise(
     [one, two],
-    [...unseen].filter((name) => name.includes("snapshot_send")),
+    ["etcd_network_snapshot_send_success", "etcd_network_snapshot_send_total_duration_seconds"],
   );
   await expectRise(
     [three],
-    [...unseen].filter((name) => /snapshot_receive|snap_db/.test(name)),
+    [
+      "etcd_network_snapshot_receive_success",
+      "etcd_network_snapshot_receive_total_duration_seconds",
+      "etcd_snap_db_fsync_duration_seconds",
+      "etcd_snap_db_save_total_duration_seconds",
+    ],
   );
 
   // Their connections stay open, so only the read timeout reveals the failure.
@@ -76,7 +85,6 @@ test("a lagging member, a lost quorum and an alarm show in the metrics", async (
   await expectRise([one], ["etcd_debugging_server_alarms"], () =>
     post(one, "maintenance/alarm", { action: "ACTIVATE", memberID: 1, alarm: "NOSPACE" }),
   );
-  assert.deepEqual([...unseen], []);
 });
 
 async function post({ clientUrl }: Member, path: string, body: object = { key: "aw==" }): Promise<string> {

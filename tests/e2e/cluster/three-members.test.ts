@@ -247,6 +247,10 @@ test("a member joins as a learner, becomes a voter, and exits when it is removed
     await joining.start();
     assert.equal(await etcdctl(joining, "get", "k", "--consistency=s"), "k\nv\n");
     await etcdctl(first, "member", "promote", id);
+    await assert.rejects(etcdctl(first, "member", "promote", id), /can only promote a learner/);
+    const metrics = (await Promise.all(cluster.members.map((member) => member.metrics()))).join("");
+    assert.match(metrics, /^etcd_server_learner_promote_successes 1$/m);
+    assert.match(metrics, /^etcd_server_learner_promote_failures\{.*\} [1-9]/m);
     await etcdctl(joining, "put", "k", "w");
     assert.equal(await etcdctl(first, "get", "k"), "k\nw\n");
 

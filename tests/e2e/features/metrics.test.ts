@@ -4,9 +4,8 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Member, ours, until } from "@etcd-ts/harness";
+import { etcdctl, Member, ours, until } from "@etcd-ts/harness";
 import { WebSocket } from "ws";
-import { SERVER_METRIC_FAMILIES } from "../../fixtures/metric-families.ts";
 
 /** Histograms of work that needs several members. */
 const OF_CLUSTERS = [
@@ -15,6 +14,27 @@ const OF_CLUSTERS = [
   "etcd_network_peer_round_trip_time_seconds",
   "etcd_network_snapshot_send_total_duration_seconds",
   "etcd_network_snapshot_receive_total_duration_seconds",
+  "etcd_server_follower_write_duration_seconds",
+];
+/** The golden transcripts compare the values of the other counters and gauges with upstream's. */
+const POSITIVE = [
+  "etcd_debugging_mvcc_db_compaction_keys_total",
+  "etcd_debugging_mvcc_db_compaction_last",
+  "etcd_debugging_mvcc_events_total",
+  "etcd_debugging_mvcc_watch_stream_total",
+  "etcd_debugging_mvcc_watcher_total",
+  "etcd_disk_wal_write_bytes_total",
+  "etcd_mvcc_db_total_size_in_bytes",
+  "etcd_mvcc_db_total_size_in_use_in_bytes",
+  "etcd_mvcc_txn_total",
+  "etcd_network_client_grpc_received_bytes_total",
+  "etcd_network_client_grpc_sent_bytes_total",
+  "etcd_server_go_version",
+  "etcd_server_id",
+  "etcd_server_proposals_applied_total",
+  "etcd_server_proposals_committed_total",
+  "os_fd_limit",
+  "os_fd_used",
 ];
 
 async function post(member: Member, path: string, body: object = {}): Promise<string> {
@@ -25,8 +45,8 @@ async function post(member: Member, path: string, body: object = {}): Promise<st
   return text;
 }
 
-/** A watch that gets an event and a progress response. */
-async function watchOnce(member: Member): Promise<void> {
+/** Opens a watch that gets an event and a progress response. */
+async function watch(member: Member): Promise<WebSocket> {
   const socket = new WebSocket(`${member.clientUrl.replace("http", "ws")}/v3/watch?encoding=utf8`);
   const lines: string[] = [];
   socket.addEventListener("message", ({ data }) => lines.push(String(data)));
@@ -38,7 +58,7 @@ async function watchOnce(member: Member): Promise<void> {
   await received('"events"');
   socket.send('{"progress_request":{}}');
   await received('"watch_id":"-1"');
-  socket.close();
+  return socket;
 }
 
 function countsOf(text: string): ReadonlyMap<string, number> {
@@ -48,7 +68,7 @@ function countsOf(text: string): ReadonlyMap<string, number> {
   return counts;
 }
 
-test("every histogram of a single member has observations", async () => {
+test("a single member's histograms have observations, and its counters rise", async () => {
   const flags = ["--metrics=extensive", "--snapshot-count=10", "--watch-progress-notify-interval=100ms"];
   const member = await Member.create({ program: ours("etcd"), flags });
   try {
@@ -56,7 +76,11 @@ test("every histogram of a single member has observations", async () => {
     await post(member, "/v3/lease/grant", { ID: "7", TTL: "600" });
     for (let i = 0; i < 30; i++) await post(member, "/v3/kv/put", { key: "k", value: String(i), lease: "7" });
     await post(member, "/v3/kv/range", { key: "k" });
-    await watchOnce(member);
+    await post(member, "/v3/kv/txn", {
+      success: [{ request_put: { key: "t" } }, { request_put: { key: "u" } }],
+    });
+    await etcdctl(member, "get", "k");
+    const socket = await watch(member);
     await post(member, "/v3/kv/compaction", { revision: "20", physical: true });
     await post(member, "/v3/maintenance/hash");
     await post(member, "/v3/maintenance/hashkv");
@@ -65,14 +89,14 @@ test("every histogram of a single member has observations", async () => {
     await member.logged("saved snapshot to disk");
     const text = await member.metrics();
     const counts = countsOf(text);
-    const histograms = SERVER_METRIC_FAMILIES.flatMap(({ family }) => {
-      const [name = "", type] = family.split(" ");
-      return type === "histogram" && !OF_CLUSTERS.includes(name) ? [name] : [];
-    });
+    const histograms = [...text.matchAll(/^# TYPE (\S+) histogram$/gm)]
+      .map(([, name = ""]) => name)
+      .filter((name) => !OF_CLUSTERS.includes(name));
     const unseen = histograms.filter((name) => !((counts.get(name) ?? 0) > 0));
     assert.deepEqual(unseen, []);
     assert.ok(histograms.length >= 25, String(histograms.length));
-    assert.match(text, /^etcd_disk_wal_write_bytes_total [1-9]/m);
+    for (const name of POSITIVE) assert.ok((await member.metric(name)) > 0, name);
+    socket.close();
   } finally {
     await member.dispose();
   }

@@ -8,7 +8,7 @@ import { dataDirectory } from "@etcd-ts/storage";
 import { LoggedStartError } from "../config/start-checks.ts";
 import { backupWords } from "../host/damage-advice.ts";
 import { milliseconds } from "../host/server-config.ts";
-import { BACKUP_BACKLOG } from "../limits.ts";
+import { BACKUP_BACKLOG_BYTES } from "../limits.ts";
 import type { Attach, LoadContext } from "./feature.ts";
 
 /** Rejects if the URL or a key is invalid. */
@@ -19,7 +19,7 @@ export async function loadBackup({ config, log }: LoadContext): Promise<Attach> 
     intervalMs: milliseconds(config.backupInterval),
     snapshotIntervalMs: milliseconds(config.backupSnapshotInterval),
     retentionMs: milliseconds(config.backupRetention),
-    backlogBytesMax: Math.min(BACKUP_BACKLOG.value, memoryOfProcess() / 16),
+    backlogBytesMax: Math.min(BACKUP_BACKLOG_BYTES, memoryOfProcess() / 16),
     walDirectory: dataDirectory(config.dataDir, config.walDir).wal,
     commandWords: backupWords(config, "init"),
     origin: {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Arguments, FlagSet, parseArguments } from "./flag-set.ts";
 import { helpText } from "./help.ts";
-import { FLAG_NAMES } from "./server-flags.ts";
+import { FLAG_GROUPS, FLAG_NAMES } from "./server-flags.ts";
 
 function parse(...args: string[]): { readonly flags: FlagSet; readonly outcome: Arguments } {
   const flags = new FlagSet();
@@ -78,4 +78,8 @@ test("the help names every flag once, on one line with its value", () => {
   for (const name of FLAG_NAMES) {
     assert.equal(lines.filter((line) => line.startsWith(`  --${name} '`)).length, 1, name);
   }
+});
+
+test("every flag is in one group", () => {
+  assert.deepEqual(FLAG_GROUPS.flatMap(({ names }) => names).sort(), [...FLAG_NAMES]);
 });

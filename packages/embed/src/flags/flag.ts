@@ -21,8 +21,6 @@ export interface Flag<T> {
   readonly warning?: string;
   /** Why all values except the initial one are rejected, for a feature of a later version. */
   readonly unsupported?: string;
-  /** The part that is not implemented yet. A message reports it where it matters. */
-  readonly partly?: string;
   /**
    * Why any value is accepted without effect, if the flag adjusts a part of upstream that this
    * server does not have.

@@ -71,7 +71,6 @@ export const MEMBER_FLAGS = {
   ),
   "socket-reuse-port": flag(BOOL, false, "Listen with SO_REUSEPORT (Node 22.12 or newer).", {
     file: "socket-options.reuse-port",
-    partly: "ignored with a warning before Node 22.12",
   }),
   "socket-reuse-address": flag(BOOL, false, "Listen with SO_REUSEADDR.", {
     file: "socket-options.reuse-address",

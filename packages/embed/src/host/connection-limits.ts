@@ -6,16 +6,11 @@
  *     0 ────────────── clients ── metrics ────── members ──── files ── limit
  */
 
-import { HERE, type Limit, type Logger } from "@etcd-ts/base";
+import { HERE, type Logger } from "@etcd-ts/base";
 import { ConnectionCount } from "@etcd-ts/transport";
 
-export const DESCRIPTORS_LEFT_BY_CLIENTS: Limit = {
-  name: "reserved file descriptors",
-  value: 150,
-  unit: "count",
-  reason: "Without a descriptor the WAL cannot open a segment, and the member exits.",
-  whenFull: "further connections wait in the system's queue until one closes",
-};
+/** Without a descriptor the WAL cannot open a segment, and the member exits. */
+export const DESCRIPTORS_LEFT_BY_CLIENTS = 150;
 const LEFT_BY_METRICS = 130;
 const LEFT_BY_MEMBERS = 66;
 /** Used if the system does not report its limit. */
@@ -34,7 +29,7 @@ export function connectionLimits(descriptors: number): ConnectionLimits {
   const limit = descriptors > 0 ? descriptors : DESCRIPTORS_ASSUMED;
   return {
     count: new ConnectionCount(),
-    clientsMax: limit - DESCRIPTORS_LEFT_BY_CLIENTS.value,
+    clientsMax: limit - DESCRIPTORS_LEFT_BY_CLIENTS,
     metricsMax: limit - LEFT_BY_METRICS,
     membersMax: limit - LEFT_BY_MEMBERS,
   };

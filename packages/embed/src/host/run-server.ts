@@ -230,7 +230,7 @@ function inspectDirectory(config: Config, log: Logger, startLogger: StartLogger)
 /** The descriptors that connections leave over must be enough for the log and the database. */
 function descriptorLimit(log: Logger): number {
   const limit = fileDescriptorLimit();
-  const least = DESCRIPTORS_LEFT_BY_CLIENTS.value;
+  const least = DESCRIPTORS_LEFT_BY_CLIENTS;
   if (limit === 0 || limit > least) return limit;
   const reason = "file descriptor limit of etcd process is too low; please set higher";
   log.fatal(HERE, reason, { limit, "recommended-limit": least });

@@ -296,7 +296,7 @@ export abstract class Http2Connection<Head extends object = object> implements F
 
   get turnIsUsed(): boolean {
     if (this.work < this.workGranted) return false;
-    if (this.work >= TURN_WORK.value || this.host.turnIsLong) return true;
+    if (this.work >= TURN_WORK || this.host.turnIsLong) return true;
     this.workGranted = this.work + WORK_PORTION;
     return false;
   }

@@ -27,7 +27,7 @@ export class FloodGuard {
     this.writer = writer;
     this.nowMs = nowMs;
     this.resets = new TokenBucket(resetBurstMax, resetsPerSecond, nowMs());
-    this.idleFrames = new TokenBucket(IDLE_FRAMES.value, IDLE_FRAMES_PER_SECOND.value, nowMs());
+    this.idleFrames = new TokenBucket(IDLE_FRAMES, IDLE_FRAMES_PER_SECOND, nowMs());
   }
 
   countReset(): ConnectionError | undefined {

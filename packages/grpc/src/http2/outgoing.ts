@@ -15,13 +15,10 @@
  */
 
 import { asBuffer, assert, SpareBuffers } from "@etcd-ts/base";
-import { TURN_OUTPUT, TURN_WORK } from "../limits.ts";
+import { TURN_BYTES_MAX, TURN_WORK } from "../limits.ts";
 import { INITIAL_WINDOW_BYTES, MAX_FRAME_BYTES, WINDOW_BYTES_MAX } from "./frame.ts";
 import { FrameWriter } from "./frame-writer.ts";
 import type { MemoryAccounting } from "./memory-accounting.ts";
-
-/** How much output a connection collects in a turn. DATA beyond it waits for the next turn. */
-export const TURN_BYTES_MAX: number = TURN_OUTPUT.value;
 
 /** The sending state of an `Http2Stream`, which documents the members. */
 export interface SendingStream {
@@ -171,7 +168,7 @@ export class Outgoing {
 
   /** Writes DATA frames as far as windows and the turn allow. A peer can make each a byte long. */
   private pump(): void {
-    for (let frames = 0; frames < TURN_WORK.value; frames++) {
+    for (let frames = 0; frames < TURN_WORK; frames++) {
       if (this.firstReady === undefined || this.window <= 0) return;
       if (this.writer.out.length >= TURN_BYTES_MAX) return;
       const stream = this.firstReady;

@@ -11,7 +11,7 @@
 import type { Socket } from "node:net";
 import { type Activity, type ByteOwner, switchActivity, TIMER_MS_MAX, withActivity } from "@etcd-ts/base";
 import { type InputGate, takeChunksEarly } from "@etcd-ts/transport";
-import { UNREAD_OUTPUT } from "../limits.ts";
+import { UNREAD_OUTPUT_BYTES } from "../limits.ts";
 import type { ConnectionHost, Http2Connection } from "./connection.ts";
 import type { WheelEntry } from "./deadline-wheel.ts";
 import { ErrorCode } from "./frame.ts";
@@ -208,7 +208,7 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
 
   private stopReadingIfUnread(): void {
     if (this.inFlight === undefined || this.unread || this.ending) return;
-    if (this.connection.outgoing.writer.out.length < UNREAD_OUTPUT.value) return;
+    if (this.connection.outgoing.writer.out.length < UNREAD_OUTPUT_BYTES) return;
     this.unread = true;
     this.socket.pause();
   }

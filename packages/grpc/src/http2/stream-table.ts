@@ -99,7 +99,7 @@ export class StreamTable {
   }
 
   get lingersTooMany(): boolean {
-    return this.lingering.size > LINGERING_STREAMS.value;
+    return this.lingering.size > LINGERING_STREAMS;
   }
 
   lingeringStreams(): Http2Stream[] {
@@ -118,7 +118,7 @@ class RecentStreams {
   private older = new Set<number>();
 
   add(streamId: number): void {
-    if (this.newer.size >= CUT_STREAMS.value) {
+    if (this.newer.size >= CUT_STREAMS) {
       this.older = this.newer;
       this.newer = new Set();
     }

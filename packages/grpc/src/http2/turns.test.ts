@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TURN_INPUT_TIME, TURN_OUTPUT_TIME } from "../limits.ts";
+import { TURN_INPUT_MS, TURN_OUTPUT_MS } from "../limits.ts";
 import { Turns } from "./turns.ts";
 
 test("backlogged connections share the following turns, longest waiter first", async () => {
@@ -12,7 +12,7 @@ test("backlogged connections share the following turns, longest waiter first", a
     flush() {},
     resume() {
       seen.push(`${name} in turn ${turns}`);
-      const endsAtMs = performance.now() + TURN_INPUT_TIME.value;
+      const endsAtMs = performance.now() + TURN_INPUT_MS;
       while (performance.now() < endsAtMs);
       if (--shares > 0) shared.resumeNext(this);
     },
@@ -42,7 +42,7 @@ test("large output is deferred when the turn's budget is spent, and small output
     resume() {},
     flush() {
       written.push(`${name} in turn ${shared.number}`);
-      const endsAtMs = performance.now() + TURN_OUTPUT_TIME.value;
+      const endsAtMs = performance.now() + TURN_OUTPUT_MS;
       while (hasMuchOutput && performance.now() < endsAtMs);
     },
   });

@@ -7,7 +7,7 @@
  */
 
 import { SliceScheduler, TimeSlice } from "@etcd-ts/base";
-import { TURN_INPUT_TIME, TURN_INPUT_TIME_MAX, TURN_OUTPUT_TIME } from "../limits.ts";
+import { TURN_INPUT_MS, TURN_INPUT_MS_MAX, TURN_OUTPUT_MS } from "../limits.ts";
 import { DeadlineWheel, type WheelEntry } from "./deadline-wheel.ts";
 
 // Captured on import, so that an application's fake timers do not affect its client.
@@ -27,8 +27,8 @@ export class Turns {
   /** The number of the current turn. */
   number = 0;
   private touched: TurnMember[] = [];
-  private readonly input = new TimeSlice(this, TURN_INPUT_TIME.value);
-  private readonly output = new TimeSlice(this, TURN_OUTPUT_TIME.value);
+  private readonly input = new TimeSlice(this, TURN_INPUT_MS);
+  private readonly output = new TimeSlice(this, TURN_OUTPUT_MS);
   /** Connections with more input, and those with much output. */
   private readonly waiting = new SliceScheduler<TurnMember>(
     this.input,
@@ -61,7 +61,7 @@ export class Turns {
 
   /** Not even that part is handled any more. */
   get isOverrun(): boolean {
-    return this.input.usedMs >= TURN_INPUT_TIME_MAX.value;
+    return this.input.usedMs >= TURN_INPUT_MS_MAX;
   }
 
   flushAtEnd(member: TurnMember): void {

@@ -1,12 +1,12 @@
 /**
  * Compresses single messages with gzip; other encodings are rejected by name. This is synchronous,
  * so the work of one call is bounded: an incoming message by the size limit, an outgoing one by
- * GZIP_MESSAGE. A larger one is sent uncompressed, which gRPC allows for each message.
+ * GZIP_MESSAGE_BYTES. A larger one is sent uncompressed, which gRPC allows for each message.
  */
 
 import { gunzipSync, gzipSync } from "node:zlib";
 import { Code } from "@etcd-ts/base";
-import { GZIP_MESSAGE, TURN_GZIP } from "../limits.ts";
+import { GZIP_MESSAGE_BYTES, TURN_GZIP_BYTES } from "../limits.ts";
 
 const GZIP_HEADER_BYTES = 10;
 /** Two fixed bytes, and the method deflate. */
@@ -27,17 +27,17 @@ export class CompressionBudget {
 
   /** Whether a message of `size` bytes may be compressed in this turn. If so, it is counted. */
   take(turn: number, size: number): boolean {
-    if (turn !== this.turn) this.bytesLeft = TURN_GZIP.value;
+    if (turn !== this.turn) this.bytesLeft = TURN_GZIP_BYTES;
     this.turn = turn;
     const bytes = Math.max(size, SETUP_BYTES);
-    if (size > GZIP_MESSAGE.value || bytes > this.bytesLeft) return false;
+    if (size > GZIP_MESSAGE_BYTES || bytes > this.bytesLeft) return false;
     this.bytesLeft -= bytes;
     return true;
   }
 }
 
 export function compress(message: Uint8Array): Buffer | undefined {
-  return message.length > GZIP_MESSAGE.value ? undefined : gzipSync(message);
+  return message.length > GZIP_MESSAGE_BYTES ? undefined : gzipSync(message);
 }
 
 export function decompress(body: Buffer, bytesMax: number): Buffer | Rejection {

@@ -156,7 +156,7 @@ export class Connection extends Http2Connection<RequestHead> {
   }
 
   private hasCapacity(): boolean {
-    const streamsMax = Math.min(this.options.maxConcurrentStreams, STREAMS.value);
+    const streamsMax = Math.min(this.options.maxConcurrentStreams, STREAMS);
     return this.streams.size < streamsMax || (this.cutLingering() && this.streams.size < streamsMax);
   }
 

@@ -189,7 +189,7 @@ it("small messages are read over many turns, even within one frame", () => {
   const id = client.openStream(STREAM);
   client.send(client.data(id, Buffer.concat(Array(3000).fill(message("")))));
   for (let turn = 1; turn <= 3; turn++) {
-    assert.ok(events <= turn * TURN_WORK.value, `${events} in turn ${turn}`);
+    assert.ok(events <= turn * TURN_WORK, `${events} in turn ${turn}`);
     client.read();
   }
   assert.equal(events, 3000);

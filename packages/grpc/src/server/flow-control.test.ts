@@ -200,14 +200,14 @@ describe("flow control", () => {
     const client = new WireClient();
     client.addUnary(ECHO, (call) => call.respond(Buffer.alloc(10)));
     client.handshake([Setting.INITIAL_WINDOW_SIZE, 0]);
-    const responses = TURN_WORK.value + 100;
+    const responses = TURN_WORK + 100;
     for (let i = 0; i < responses; i++) {
       client.call(ECHO, "");
       client.read();
     }
     client.send(settings([Setting.INITIAL_WINDOW_SIZE, 1]));
     const sent = () => client.read().filter((line) => line.startsWith("DATA")).length;
-    assert.deepEqual([sent(), sent()], [TURN_WORK.value, 100]);
+    assert.deepEqual([sent(), sent()], [TURN_WORK, 100]);
   });
 
   it("a large response in parts is sent as their concatenation", () => {

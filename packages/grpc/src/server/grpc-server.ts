@@ -13,7 +13,7 @@ import { type KeepaliveOptions, SocketLink } from "../http2/socket-link.ts";
 import { Turns } from "../http2/turns.ts";
 import {
   HEADER_LIST_BYTES,
-  PING_PAUSE,
+  PING_PAUSE_MS,
   QUEUED_RESPONSE_BYTES,
   RESETS,
   RESETS_PER_SECOND,
@@ -30,16 +30,16 @@ const GRACE_PING_MS = 1000;
 export const DEFAULT_SERVER_OPTIONS: GrpcServerOptions = {
   ...DEFAULT_ROUTER_OPTIONS,
   maxConcurrentStreams: 2 ** 32 - 1,
-  maxHeaderListBytes: HEADER_LIST_BYTES.value,
-  keepaliveMinTimeMs: PING_PAUSE.value,
+  maxHeaderListBytes: HEADER_LIST_BYTES,
+  keepaliveMinTimeMs: PING_PAUSE_MS,
   keepaliveIntervalMs: 7_200_000,
   keepaliveTimeoutMs: 20_000,
   handshakeTimeoutMs: 20_000,
   streamWindowBytes: INITIAL_WINDOW_BYTES,
-  connectionWindowBytes: UNREAD_REQUEST_BYTES.value,
-  connectionQueueBytesMax: QUEUED_RESPONSE_BYTES.value,
-  resetBurstMax: RESETS.value,
-  resetsPerSecond: RESETS_PER_SECOND.value,
+  connectionWindowBytes: UNREAD_REQUEST_BYTES,
+  connectionQueueBytesMax: QUEUED_RESPONSE_BYTES,
+  resetBurstMax: RESETS,
+  resetsPerSecond: RESETS_PER_SECOND,
 };
 
 /** TCP's own probes detect peers that vanished. */

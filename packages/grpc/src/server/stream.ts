@@ -13,8 +13,8 @@
 import { Code, StepRunner, switchActivity, withActivity } from "@etcd-ts/base";
 import { ErrorCode } from "../http2/frame.ts";
 import type { Pin } from "../http2/memory-accounting.ts";
-import { TURN_BYTES_MAX } from "../http2/outgoing.ts";
 import { OPEN_ENDED_SHED_BYTES, type StreamConnection } from "../http2/stream.ts";
+import { TURN_BYTES_MAX } from "../limits.ts";
 import { quoted } from "../message/error-text.ts";
 import { MESSAGE_BYTES_MAX, MESSAGE_PREFIX_BYTES } from "../message/message-assembly.ts";
 import { sendMessage, sendParts } from "../message/message-frames.ts";

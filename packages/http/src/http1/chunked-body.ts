@@ -58,7 +58,7 @@ export class ChunkedBody {
 
   private readSize(input: InputBuffer): BodyEvent | "go on" | undefined {
     const line = input.takeLine();
-    if ((line?.length ?? input.length) >= CHUNK_LINE_BYTES.value) return broken("header line too long");
+    if ((line?.length ?? input.length) >= CHUNK_LINE_BYTES) return broken("header line too long");
     if (line === undefined) return undefined;
     const end = line.indexOf("\r");
     if (end < 0) return broken("chunked line ends with bare LF");
@@ -76,7 +76,7 @@ export class ChunkedBody {
     this.leftBytes = Number.parseInt(size, 16);
     const allowance = OVERHEAD_FREE_BYTES + 2 * this.leftBytes;
     this.overheadBytes = Math.max(this.overheadBytes + line.length + 2 - allowance, 0);
-    if (this.overheadBytes > CHUNK_OVERHEAD_BYTES.value)
+    if (this.overheadBytes > CHUNK_OVERHEAD_BYTES)
       return broken("chunked encoding contains too much non-data");
     this.phase = this.leftBytes === 0 ? "trailers" : "data";
     return "go on";
@@ -101,7 +101,7 @@ export class ChunkedBody {
   private readTrailer(input: InputBuffer): BodyEvent | "go on" | undefined {
     const line = input.takeLine();
     this.trailerBytes += line === undefined ? 0 : line.length + 1;
-    if (this.trailerBytes + (line === undefined ? input.length : 0) > TRAILER_BYTES.value)
+    if (this.trailerBytes + (line === undefined ? input.length : 0) > TRAILER_BYTES)
       return broken("http: suspiciously long trailer after chunked body");
     if (line === undefined) return undefined;
     const outcome = this.trailers.add(trimCarriageReturn(line));

@@ -13,7 +13,13 @@ import type { Socket } from "node:net";
 import type { ByteAccount, ByteBudget, Scheduler, StepRunner } from "@etcd-ts/base";
 import type { InputGate } from "@etcd-ts/transport";
 import type { BodyEvent } from "./chunked-body.ts";
-import { HALF_CLOSED_TIMEOUT, HEAD_TIMEOUT, LINGER_TIMEOUT, READ_AHEAD_BYTES, TURN_SHARE } from "./limits.ts";
+import {
+  HALF_CLOSED_TIMEOUT_MS,
+  HEAD_TIMEOUT_MS,
+  LINGER_TIMEOUT_MS,
+  READ_AHEAD_BYTES,
+  TURN_SHARE_MS,
+} from "./limits.ts";
 import { encodeRejection, type Rejection } from "./rejection.ts";
 import type { RequestHead } from "./request-head.ts";
 import { type RequestEvent, RequestReader } from "./request-reader.ts";
@@ -157,7 +163,7 @@ export class Connection implements RequestTransport {
   /** Continues with what has arrived, as far as the present request and the turn allow. */
   private pump(): void {
     this.pumping = true;
-    const endsAtMs = performance.now() + TURN_SHARE.value;
+    const endsAtMs = performance.now() + TURN_SHARE_MS;
     while (this.wantsEvents && this.guard(this.takeEvent)) {
       this.endRequest();
       if (performance.now() >= endsAtMs) this.yieldTurn();
@@ -292,16 +298,16 @@ export class Connection implements RequestTransport {
   }
 
   private pauseOrResumeSocket(): void {
-    const isFull = !this.wantsEvents && this.reader.heldBytes >= READ_AHEAD_BYTES.value;
+    const isFull = !this.wantsEvents && this.reader.heldBytes >= READ_AHEAD_BYTES;
     if (isFull) this.socket.pause();
     else if (this.socket.isPaused()) this.socket.resume();
   }
 
   /** Time limit for whatever the connection is waiting for; 0: none. */
   private get timeoutMs(): number {
-    if (this.closing) return LINGER_TIMEOUT.value;
-    if (this.request !== undefined) return this.clientEnded ? HALF_CLOSED_TIMEOUT.value : 0;
-    return this.hasServed && this.reader.isIdle ? 0 : HEAD_TIMEOUT.value;
+    if (this.closing) return LINGER_TIMEOUT_MS;
+    if (this.request !== undefined) return this.clientEnded ? HALF_CLOSED_TIMEOUT_MS : 0;
+    return this.hasServed && this.reader.isIdle ? 0 : HEAD_TIMEOUT_MS;
   }
 
   private watchTime(): void {

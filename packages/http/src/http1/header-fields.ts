@@ -42,7 +42,7 @@ export class HeaderFields {
     const colon = field.indexOf(":");
     const name = field.slice(0, colon);
     if (name === "" || NO_TOKEN_OR_BLANK.test(name) || CONTROL.test(field)) return BAD_REQUEST;
-    if (this.list.length >= 2 * HEAD_FIELDS.value) return HEAD_TOO_LARGE;
+    if (this.list.length >= 2 * HEAD_FIELDS) return HEAD_TOO_LARGE;
     this.list.push(name, trimBlanks(field.slice(colon + 1)));
     return undefined;
   }

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { mock, test } from "node:test";
 import { TestServer } from "../testing/http1-client.ts";
 import type { RequestHandler } from "./http1-server.ts";
-import { TURN_SHARE } from "./limits.ts";
+import { TURN_SHARE_MS } from "./limits.ts";
 import { RequestReader } from "./request-reader.ts";
 import type { ServedRequest } from "./served-request.ts";
 
@@ -405,7 +405,7 @@ test("input that takes long is handled over many turns", async () => {
     request.receiveBody({
       onData: () => {
         seenIn.push(turns);
-        const endsAtMs = performance.now() + TURN_SHARE.value;
+        const endsAtMs = performance.now() + TURN_SHARE_MS;
         while (performance.now() < endsAtMs);
       },
       onEnd: () => request.respond(200, [], "read"),
@@ -418,5 +418,5 @@ test("input that takes long is handled over many turns", async () => {
   assert.ok(seenIn.length > 10);
   // All connections together have 5 ms of a turn.
   const inOne = Math.max(...seenIn.map((seen) => seenIn.filter((other) => other === seen).length));
-  assert.ok(inOne <= 5 / TURN_SHARE.value, `${inOne} chunks in a turn`);
+  assert.ok(inOne <= 5 / TURN_SHARE_MS, `${inOne} chunks in a turn`);
 });

@@ -1,108 +1,40 @@
 /**
  * Limits on what a client can make an HTTP/1.x connection hold, read or wait for. Limits that
- * normal clients can reach are upstream's. Each entry says what happens beyond it.
+ * normal clients can reach are upstream's.
  */
 
-import type { Limit } from "@etcd-ts/base";
+/** The head of a request is buffered until it is complete. */
+export const HEAD_BYTES = 1024 * 1024 + 4096;
 
-export const HEAD_BYTES: Limit = {
-  name: "head of an HTTP/1 request",
-  value: 1024 * 1024 + 4096,
-  unit: "bytes",
-  reason: "the head is buffered until it is complete",
-  whenFull: "431, and the connection ends",
-};
+/** Small header fields cost far more time and memory than their bytes. */
+export const HEAD_FIELDS = 1000;
 
-export const HEAD_FIELDS: Limit = {
-  name: "header fields of an HTTP/1 request",
-  value: 1000,
-  unit: "count",
-  reason: "small fields cost far more time and memory than their bytes",
-  whenFull: "431, and the connection ends",
-};
+/** A request with an incomplete head holds its connection. */
+export const HEAD_TIMEOUT_MS = 300_000;
 
-export const HEAD_TIMEOUT: Limit = {
-  name: "time for the head of an HTTP/1 request",
-  value: 300_000,
-  unit: "ms",
-  reason: "incomplete requests hold connections",
-  whenFull: "the connection ends",
-};
+/** The line with a chunk's size can have extensions, which are unbounded and unused. */
+export const CHUNK_LINE_BYTES = 4096;
 
-export const CHUNK_LINE_BYTES: Limit = {
-  name: "chunk size line",
-  value: 4096,
-  unit: "bytes",
-  reason: "chunk extensions are unbounded and unused",
-  whenFull: "the request is malformed, and the connection ends",
-};
+/** Chunk framing without data wastes CPU time. */
+export const CHUNK_OVERHEAD_BYTES = 16 * 1024;
 
-export const CHUNK_OVERHEAD_BYTES: Limit = {
-  name: "chunk framing overhead",
-  value: 16 * 1024,
-  unit: "bytes",
-  reason: "framing without data wastes CPU time",
-  whenFull: "the request is malformed, and the connection ends",
-};
+/** The trailers of a chunked request are buffered and unused. */
+export const TRAILER_BYTES = 4096;
 
-export const TRAILER_BYTES: Limit = {
-  name: "trailers of a chunked request",
-  value: 4096,
-  unit: "bytes",
-  reason: "trailers are buffered and unused",
-  whenFull: "the request is malformed, and the connection ends",
-};
+/** A client could pipeline requests without reading the responses. */
+export const READ_AHEAD_BYTES = 64 * 1024;
 
-export const READ_AHEAD_BYTES: Limit = {
-  name: "buffered pipelined requests",
-  value: 64 * 1024,
-  unit: "bytes",
-  reason: "a client could send requests without reading responses",
-  whenFull: "the socket is not read until the response is sent",
-};
+/** A turn spends this long on a connection's input, since megabytes of JSON would delay others. */
+export const TURN_SHARE_MS = 1;
 
-export const TURN_SHARE: Limit = {
-  name: "time per turn for the input of an HTTP/1 connection",
-  value: 1,
-  unit: "ms",
-  reason: "parsing megabytes of JSON would delay other clients",
-  whenFull: "the rest waits for the next turn",
-};
+/** The unused rest of a body is read only so that the connection can serve another request. */
+export const UNREAD_BODY_BYTES = 256 * 1024;
 
-export const UNREAD_BODY_BYTES: Limit = {
-  name: "unread remainder of a request body",
-  value: 256 * 1024,
-  unit: "bytes",
-  reason: "it is read only so that the connection can serve another request",
-  whenFull: "the connection ends after the response",
-};
+/** A half-close looks like a disconnect, and counts as one after this much idle time. */
+export const HALF_CLOSED_TIMEOUT_MS = 10_000;
 
-export const HALF_CLOSED_TIMEOUT: Limit = {
-  name: "idle time of a half-closed connection",
-  value: 10_000,
-  unit: "ms",
-  reason: "a half-close looks the same as a disconnect",
-  whenFull: "the client counts as disconnected: its watch or its place in the queue for a lock ends",
-};
-
-export const LINGER_TIMEOUT: Limit = {
-  name: "time to read the last response of an HTTP/1 connection",
-  value: 1000,
-  unit: "ms",
-  reason: "closing while the client still sends would discard the response",
-  whenFull: "the connection is closed",
-};
-
-export const HTTP1_LIMITS: readonly Limit[] = [
-  HEAD_BYTES,
-  HEAD_FIELDS,
-  HEAD_TIMEOUT,
-  CHUNK_LINE_BYTES,
-  CHUNK_OVERHEAD_BYTES,
-  TRAILER_BYTES,
-  READ_AHEAD_BYTES,
-  TURN_SHARE,
-  UNREAD_BODY_BYTES,
-  HALF_CLOSED_TIMEOUT,
-  LINGER_TIMEOUT,
-];
+/**
+ * A client gets this long to read the last response. Closing while it still sends would discard
+ * that response.
+ */
+export const LINGER_TIMEOUT_MS = 1000;

@@ -35,7 +35,7 @@ export class RequestReader {
   private lastMethod: string | undefined;
   /** Parses the present head. */
   private parser: HeadParser | undefined;
-  private headBytesLeft = HEAD_BYTES.value;
+  private headBytesLeft = HEAD_BYTES;
   /** Memory of the head's lines, which lasts until the request is served. */
   private headHeldBytes = 0;
   private bodyBytesLeft = 0;
@@ -54,7 +54,7 @@ export class RequestReader {
   /** Nothing of a request has arrived. */
   get isIdle(): boolean {
     if (this.phase === "before") return this.input.length < this.bytesToBegin;
-    return this.phase === "head" && this.headBytesLeft === HEAD_BYTES.value && this.input.length === 0;
+    return this.phase === "head" && this.headBytesLeft === HEAD_BYTES && this.input.length === 0;
   }
 
   /** How much of the body is still to come. Undefined if the client did not say. */
@@ -96,7 +96,7 @@ export class RequestReader {
     if (this.lastMethod === "POST") this.skipNewlines();
     this.phase = "head";
     this.parser = new HeadParser();
-    this.headBytesLeft = HEAD_BYTES.value;
+    this.headBytesLeft = HEAD_BYTES;
     return true;
   }
 

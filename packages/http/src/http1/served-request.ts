@@ -243,7 +243,7 @@ export class ServedRequest {
   private onData(bytes: Buffer): void {
     if (this.response !== undefined && !this.headSent) {
       this.unreadBytes += bytes.length;
-      if (this.unreadBytes > UNREAD_BODY_BYTES.value) this.abandonBody();
+      if (this.unreadBytes > UNREAD_BODY_BYTES) this.abandonBody();
     }
     this.listener?.onData(bytes);
   }
@@ -267,7 +267,7 @@ export class ServedRequest {
     if (this.headSent) return;
     if (this.bodyEnded || !this.persistent || this.transport.isDraining) return this.sendHead();
     const expectsContinue = this.head.expectation === "continue";
-    if (expectsContinue || (this.transport.bodyLeft ?? 0) >= UNREAD_BODY_BYTES.value) this.abandonBody();
+    if (expectsContinue || (this.transport.bodyLeft ?? 0) >= UNREAD_BODY_BYTES) this.abandonBody();
   }
 
   /** The response does not wait for the body, so no other request can follow. */

@@ -1,18 +1,16 @@
 /** What the endpoints of the peer port share: the member, and the checks of a raft message. */
 
-import { HERE, type Limit, type Logger } from "@etcd-ts/base";
+import { HERE, type Logger } from "@etcd-ts/base";
 import type { Handler } from "@etcd-ts/http";
 import { decodeMessage, type Message } from "@etcd-ts/proto";
 import { hex, type MemberHandle } from "@etcd-ts/server";
 import type { PeerNetwork } from "../peer-network.ts";
 
-export const PEER_MESSAGE: Limit = {
-  name: "message of another member over HTTP",
-  value: 67_108_864,
-  unit: "bytes",
-  reason: "It is buffered until it is complete. An entry can be as large as `--max-request-bytes` allows.",
-  whenFull: "400",
-};
+/**
+ * A message over HTTP is buffered until it is complete. An entry can be as large as
+ * `--max-request-bytes` allows.
+ */
+export const PEER_MESSAGE_BYTES = 67_108_864;
 
 export interface PeerHttpParts {
   readonly handle: MemberHandle;

@@ -12,7 +12,7 @@ import { hex, SERVER_VERSION } from "@etcd-ts/server";
 import { MIN_CLUSTER_VERSION, parseHexId } from "../transport/local-member.ts";
 import { setClusterIdHeader } from "./cluster-endpoints.ts";
 import type { PeerHttpParts } from "./endpoint-context.ts";
-import { decodedMessage, isFromMember, PEER_MESSAGE } from "./endpoint-context.ts";
+import { decodedMessage, isFromMember, PEER_MESSAGE_BYTES } from "./endpoint-context.ts";
 import { receiveSnapshot } from "./snapshot-endpoint.ts";
 import { openStream, STREAM_ROOT } from "./stream-endpoint.ts";
 
@@ -105,7 +105,7 @@ function addingSender({ network }: PeerHttpParts, handler: Handler): Handler {
 }
 
 function receiveMessage(exchange: Exchange, parts: PeerHttpParts): void {
-  exchange.readBody(PEER_MESSAGE.value, (body, broken) => {
+  exchange.readBody(PEER_MESSAGE_BYTES, (body, broken) => {
     if (body === undefined || broken !== undefined)
       return respondWithError(exchange, 400, "error reading raft message");
     const message = body.length === 0 ? undefined : decodedMessage(body);

@@ -9,7 +9,7 @@ import { type BodyListener, type Exchange, respondWithError } from "@etcd-ts/htt
 import { type Message, MessageType } from "@etcd-ts/proto";
 import { hex, v2DataInSnapshot } from "@etcd-ts/server";
 import type { PeerHttpParts } from "./endpoint-context.ts";
-import { decodedMessage, isFromMember, PEER_MESSAGE } from "./endpoint-context.ts";
+import { decodedMessage, isFromMember, PEER_MESSAGE_BYTES } from "./endpoint-context.ts";
 import { IncomingDatabase, type KeptDatabase } from "./incoming-database.ts";
 
 const LENGTH_BYTES = 8;
@@ -46,7 +46,7 @@ class SnapshotReceipt implements BodyListener {
     if (this.messageBytes === undefined) {
       const length = this.head.takeWhole(LENGTH_BYTES)?.readBigUInt64BE();
       if (length === undefined) return;
-      if (length > PEER_MESSAGE.value)
+      if (length > PEER_MESSAGE_BYTES)
         return this.reject(400, "failed to decode raft message (error limit exceeded)");
       this.messageBytes = Number(length);
     }

@@ -60,21 +60,20 @@ test("a burst of requests shares a bounded number of connections", async (t) => 
   const held: ServerResponse[] = [];
   const { client, url } = await serve(t, ({ socket }, response) => {
     held.push(response);
-    if (sockets.add(socket).size >= PEER_CONNECTIONS.value)
-      for (const it of held.splice(0)) it.end(it.req.url);
+    if (sockets.add(socket).size >= PEER_CONNECTIONS) for (const it of held.splice(0)) it.end(it.req.url);
   });
-  const paths = Array.from({ length: 2 * PEER_CONNECTIONS.value }, (_, i) => `/${i}`);
+  const paths = Array.from({ length: 2 * PEER_CONNECTIONS }, (_, i) => `/${i}`);
   const results = await Promise.all(paths.map((path) => client.request(url, { path, timeoutMs: 60_000 })));
   assert.deepEqual(
     results.map((result) => result.ok && String(result.body)),
     paths,
   );
-  assert.equal(sockets.size, PEER_CONNECTIONS.value);
+  assert.equal(sockets.size, PEER_CONNECTIONS);
 });
 
 test("requests to a silent peer time out, queued or not, and leave the pool usable", async (t) => {
   const { client, url } = await serve(t, (request, response) => request.url === "/up" && response.end());
-  const requests = Array.from({ length: PEER_CONNECTIONS.value + 50 }, () =>
+  const requests = Array.from({ length: PEER_CONNECTIONS + 50 }, () =>
     client.request(url, { path: "/", timeoutMs: 200 }),
   );
   for (const result of await Promise.all(requests))

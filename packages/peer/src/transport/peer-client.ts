@@ -10,7 +10,7 @@ import {
 } from "node:http";
 import { Socket } from "node:net";
 import type { ConnectionOptions } from "node:tls";
-import { isTls, isUnix, type Limit, parseUrl, splitHostPort } from "@etcd-ts/base";
+import { isTls, isUnix, parseUrl, splitHostPort } from "@etcd-ts/base";
 import {
   type Address,
   ConnectionPool,
@@ -23,13 +23,11 @@ import {
   tlsErrorText,
 } from "@etcd-ts/transport";
 
-export const PEER_CONNECTIONS: Limit = {
-  name: "connections to one peer URL for forwarded requests",
-  value: 512,
-  unit: "count",
-  reason: "A burst of lease requests would use up the file descriptors of follower and leader.",
-  whenFull: "Requests wait for a free connection, until the request timeout.",
-};
+/**
+ * Forwarded requests share this many connections to a peer URL. Otherwise a burst of lease requests
+ * would use up the file descriptors of follower and leader.
+ */
+export const PEER_CONNECTIONS = 512;
 
 /** How this member connects to others. */
 export interface PeerDialOptions {
@@ -200,7 +198,7 @@ export class PeerClient {
     const pool: ConnectionPool =
       this.pools.get(url) ??
       new ConnectionPool({
-        connectionsMax: PEER_CONNECTIONS.value,
+        connectionsMax: PEER_CONNECTIONS,
         idleTimeoutMs: IDLE_TIMEOUT_MS,
         dial: async () => {
           const socket = await this.dial(route);

@@ -3,7 +3,6 @@
  * whose streams are not open yet. At most four requests run at a time.
  */
 
-import type { Limit } from "@etcd-ts/base";
 import { encodeMessage, type Message } from "@etcd-ts/proto";
 import type { FailoverUrls } from "@etcd-ts/transport";
 import type { Activity } from "./activity.ts";
@@ -11,13 +10,8 @@ import { hexId } from "./local-member.ts";
 import { type PeerClient, textOf } from "./peer-client.ts";
 import type { PeerCounters } from "./peer-events.ts";
 
-export const PEER_PIPELINE_QUEUE: Limit = {
-  name: "messages that wait for a peer without a stream",
-  value: 64,
-  unit: "count",
-  reason: "a member that cannot be reached would fill the memory of those that send to it",
-  whenFull: "the message is dropped, and raft is notified that the member is unreachable",
-};
+/** This many messages wait for a peer without a stream, which may be unreachable. */
+export const PEER_PIPELINE_QUEUE = 64;
 
 const IN_FLIGHT_MAX = 4;
 /** Without a timeout, a peer that vanished would block the pipeline until TCP gives up. */
@@ -60,7 +54,7 @@ export class Pipeline {
   /** Returns false if too many messages wait; the message is dropped then. */
   send(message: Message): boolean {
     if (this.inFlight < IN_FLIGHT_MAX) this.post(message);
-    else if (this.waiting.length < PEER_PIPELINE_QUEUE.value) this.waiting.push(message);
+    else if (this.waiting.length < PEER_PIPELINE_QUEUE) this.waiting.push(message);
     else return false;
     return true;
   }

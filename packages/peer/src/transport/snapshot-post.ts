@@ -8,7 +8,6 @@
  */
 
 import { pipeline, type Readable } from "node:stream";
-import type { Limit } from "@etcd-ts/base";
 import { assert } from "@etcd-ts/base";
 import { type Message, sizeOfMessage, writeMessage } from "@etcd-ts/proto";
 import { writeLength } from "../framing/link.ts";
@@ -17,14 +16,11 @@ import { outcomeOf, type PostOutcome } from "./pipeline.ts";
 
 const LENGTH_BYTES = 8;
 
-/** Upstream responds only after one sync of the whole file, which can take minutes. */
-export const PEER_SNAPSHOT_IDLE: Limit = {
-  name: "time without progress in a snapshot transfer",
-  value: 300_000,
-  unit: "ms",
-  reason: "A stalled transfer pins database pages and blocks the next snapshot.",
-  whenFull: "The transfer fails and is retried.",
-};
+/**
+ * A stalled transfer pins database pages and blocks the next snapshot. But upstream responds only
+ * after one sync of the whole file, which can take minutes.
+ */
+export const PEER_SNAPSHOT_IDLE_MS = 300_000;
 
 /** Reads `database` to its end, unless the peer gives up. Calls `then` once. */
 export function postSnapshot(
@@ -33,7 +29,7 @@ export function postSnapshot(
   message: Message,
   database: Readable,
   then: (outcome: PostOutcome) => void,
-  idleMs = PEER_SNAPSHOT_IDLE.value,
+  idleMs = PEER_SNAPSHOT_IDLE_MS,
 ): void {
   const headers = { "Content-Type": "application/octet-stream" };
   const request = client.open(url, "POST", "/raft/snapshot", headers);

@@ -4,20 +4,15 @@
  * limit. Messages beyond the limit are dropped; raft repeats those that matter.
  */
 
-import { HERE, type Limit, type Logger } from "@etcd-ts/base";
+import { HERE, type Logger } from "@etcd-ts/base";
 import type { Message } from "@etcd-ts/proto";
 import { LINK_HEARTBEAT } from "../framing/link.ts";
 import { hexId, type LocalMember } from "./local-member.ts";
 import type { PeerCounters } from "./peer-events.ts";
 import type { FrameEncoder, StreamKind } from "./stream-kind.ts";
 
-export const PEER_STREAM_QUEUE: Limit = {
-  name: "bytes that wait for a peer on one stream",
-  value: 64 * 1024 * 1024,
-  unit: "bytes",
-  reason: "a member that reads slowly or not at all would fill the leader's memory",
-  whenFull: "messages to it are dropped, and raft probes it until it responds",
-};
+/** A member that reads its stream slowly or not at all would fill the leader's memory. */
+export const PEER_STREAM_QUEUE_BYTES = 64 * 1024 * 1024;
 
 /** The endless response to a peer's request. */
 export interface OutgoingStream {
@@ -72,7 +67,7 @@ export class StreamWriter {
   /** Must be attached. Returns false if the peer is too slow; the messages are dropped then. */
   send(messages: readonly Message[]): boolean {
     const stream = this.stream!;
-    if (stream.queuedBytes > PEER_STREAM_QUEUE.value) return false;
+    if (stream.queuedBytes > PEER_STREAM_QUEUE_BYTES) return false;
     const frames = this.encoder!.encode(messages);
     this.counters.sentBytes += frames.length;
     stream.write(frames);

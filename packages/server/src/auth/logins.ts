@@ -5,7 +5,7 @@
  * Not replicated: a member loses its simple tokens when it restarts.
  */
 
-import type { Limit, Random } from "@etcd-ts/base";
+import type { Random } from "@etcd-ts/base";
 import type { AuthListener } from "./auth-store.ts";
 import type { JwtSession, JwtTokens } from "./jwt-tokens.ts";
 import type { Identity } from "./permission-check.ts";
@@ -47,29 +47,17 @@ interface Waiter {
   readonly then: () => void;
 }
 
-export const TOKENS_AWAITED: Limit = {
-  name: "calls that wait for the entry that made their token",
-  value: 10_000,
-  unit: "requests",
-  reason: "a forged token can name an entry far in the future",
-  whenFull: "the one with the furthest entry is rejected with `etcdserver: invalid auth token`",
-};
+/**
+ * This many calls can wait for the entry that made their token. A forged token can name an entry
+ * far in the future.
+ */
+export const TOKENS_AWAITED = 10_000;
 
-export const SIGNED_TOKENS_REMEMBERED: Limit = {
-  name: "cached JWT verifications",
-  value: 10_000,
-  unit: "count",
-  reason: "checking a signature for each request would cost more than the request",
-  whenFull: "the oldest is evicted",
-};
+/** This many verified JWTs are cached, since checking a signature costs more than a request. */
+export const SIGNED_TOKENS_REMEMBERED = 10_000;
 
-export const TOKEN_BYTES: Limit = {
-  name: "length of an auth token",
-  value: 16 * 1024,
-  unit: "bytes",
-  reason: "a stream's token is looked up for each of its messages",
-  whenFull: "the request is rejected with `etcdserver: invalid auth token`",
-};
+/** A token must be short, since that of a stream is looked up for each of its messages. */
+export const TOKEN_BYTES = 16 * 1024;
 
 export class Logins implements AuthListener {
   private kind: TokenKind;
@@ -127,7 +115,7 @@ export class Logins implements AuthListener {
    * has this token, such as a call's metadata: a forged signature is verified once for each.
    */
   find(token: string, appliedIndex: number, authRevision: number, nowMs: number, holder = {}): LoginResult {
-    if (token.length > TOKEN_BYTES.value) return undefined;
+    if (token.length > TOKEN_BYTES) return undefined;
     if (this.kind.kind === "jwt") return this.findSigned(this.kind.tokens, token, holder);
     const index = indexOfToken(token);
     if (index === undefined) return undefined;
@@ -149,7 +137,7 @@ export class Logins implements AuthListener {
       this.rejected.add(holder);
       return undefined;
     }
-    if (this.signed.size >= SIGNED_TOKENS_REMEMBERED.value) {
+    if (this.signed.size >= SIGNED_TOKENS_REMEMBERED) {
       const [oldest] = this.signed.keys();
       this.signed.delete(oldest!);
     }
@@ -162,7 +150,7 @@ export class Logins implements AuthListener {
    * too many callers wait; `then` is never called in that case.
    */
   wait(index: number, untilMs: number, then: () => void): boolean {
-    const furthest = this.waiters.length < TOKENS_AWAITED.value ? undefined : this.furthest();
+    const furthest = this.waiters.length < TOKENS_AWAITED ? undefined : this.furthest();
     if (furthest !== undefined && index >= furthest.index) return false;
     this.waiters.push({ index, untilMs, then });
     this.nextAwaited = Math.min(this.nextAwaited, index);

@@ -163,7 +163,7 @@ test("logins beyond the queue limit are rejected until others finish or disconne
       ),
     );
   // One more than the queue holds, since the first one is being checked.
-  for (let i = 0; i <= PASSWORDS_WAITING.value; i++) login(i);
+  for (let i = 0; i <= PASSWORDS_WAITING; i++) login(i);
   login(-1);
   work.respondToAll();
   login(-2);
@@ -188,7 +188,7 @@ for (const [who, user, attackerOf] of [
         "hash of x",
         caller((isRight) => responses.push(isRight), undefined, address),
       );
-    for (let i = 0; i <= PASSWORDS_WAITING.value; i++) login("root", `${i}`, attackerOf(i));
+    for (let i = 0; i <= PASSWORDS_WAITING; i++) login("root", `${i}`, attackerOf(i));
     login(user, "x", "honest:1");
     login("root", "one more", attackerOf(0));
     for (let i = 0; i < 3; i++) work.respondToAll();

@@ -12,16 +12,13 @@
  */
 
 import { createHash } from "node:crypto";
-import { FairQueue, hostOf, type Limit } from "@etcd-ts/base";
+import { FairQueue, hostOf } from "@etcd-ts/base";
 
-export const PASSWORDS_WAITING: Limit = {
-  name: "passwords waiting to be checked or hashed",
-  value: 2000,
-  unit: "requests",
-  reason: "each costs about a tenth of a second of CPU, so a storm of logins would queue for hours",
-  whenFull:
-    "the latest login of the user and address with the most fails with `etcdserver: too many requests`",
-};
+/**
+ * Each password costs about a tenth of a second of CPU time, so a storm of logins would queue for
+ * hours.
+ */
+export const PASSWORDS_WAITING = 2000;
 
 /** The queue of passwords to be hashed. No user has this name. */
 const NEW_PASSWORDS = "";
@@ -115,7 +112,7 @@ export class Passwords {
       if (queue.length > longest.length) longest = queue;
       waiting += queue.length;
     }
-    if (waiting > PASSWORDS_WAITING.value) {
+    if (waiting > PASSWORDS_WAITING) {
       const { caller } = longest.takeFromLongest();
       // It had one task only if all have, and then the new task's user lost it.
       if (longest.length === 0) queues.delete(user);

@@ -38,10 +38,10 @@ test("invalidating one user's tokens keeps those of others", () => {
 
 test("the least recently used token is evicted at the limit", () => {
   const tokens = new SimpleTokens(300);
-  for (let i = 0; i < SIMPLE_TOKENS.value; i++) tokens.add(`x.${i}`, "ann", 0);
+  for (let i = 0; i < SIMPLE_TOKENS; i++) tokens.add(`x.${i}`, "ann", 0);
   tokens.userOf("x.0", 5000);
   tokens.add("y.1", "ann", 5000);
-  assert.equal(tokens.size, SIMPLE_TOKENS.value);
+  assert.equal(tokens.size, SIMPLE_TOKENS);
   assert.equal(tokens.userOf("x.0", 5000), "ann");
   assert.equal(tokens.userOf("x.1", 5000), undefined);
 });

@@ -9,15 +9,13 @@
  * Not responsible for: waiting until the entry is applied (see {@link indexOfToken}).
  */
 
-import type { Limit, Random } from "@etcd-ts/base";
+import type { Random } from "@etcd-ts/base";
 
-export const SIMPLE_TOKENS: Limit = {
-  name: "active simple tokens",
-  value: 250_000,
-  unit: "count",
-  reason: "a client may log in for each of its requests, and a token lives for minutes",
-  whenFull: "the least recently used token expires; its client logs in again",
-};
+/**
+ * A client may log in for each of its requests, and a token lives for minutes. Beyond this many,
+ * the least recently used one expires.
+ */
+export const SIMPLE_TOKENS = 250_000;
 
 const LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 const LETTER_COUNT = 16;
@@ -50,7 +48,7 @@ export class SimpleTokens {
   /** Called when the entry that logs `user` in is applied. */
   add(token: string, user: string, nowMs: number): void {
     this.sessions.set(token, { user, endsMs: nowMs + this.ttlMs });
-    if (this.sessions.size <= SIMPLE_TOKENS.value) return;
+    if (this.sessions.size <= SIMPLE_TOKENS) return;
     const [oldest] = this.sessions.keys();
     this.sessions.delete(oldest!);
   }

@@ -40,7 +40,7 @@ export class LogSnapshots {
     entriesMax: number,
     index: number,
     indexMin: number,
-    bytesMax = LOG_BYTES_RETAINED.value,
+    bytesMax = LOG_BYTES_RETAINED,
   ) {
     this.bytesMax = bytesMax;
     this.persistence = persistence;

@@ -35,7 +35,7 @@ export class Persistence {
   private readonly pace: BatchPace;
   private readonly bytesMax: number;
 
-  constructor(backend: Backend, pace: BatchPace = DEFAULT_BATCH_PACE, bytesMax = BYTES_UNCOMMITTED.value) {
+  constructor(backend: Backend, pace: BatchPace = DEFAULT_BATCH_PACE, bytesMax = BYTES_UNCOMMITTED) {
     this.backend = backend;
     this.pace = pace;
     this.bytesMax = bytesMax;

@@ -12,7 +12,7 @@ import {
   messageDescriptors,
   RaftRequestField,
 } from "@etcd-ts/proto";
-import { REQUEST_TEXT } from "../limits.ts";
+import { REQUEST_TEXT_CHARACTERS } from "../limits.ts";
 import { bytesFields, numberField, type WireValue, wireFields } from "./wire-fields.ts";
 
 const PUT = "etcdserverpb.PutRequest";
@@ -41,7 +41,9 @@ export function entryText(data: Uint8Array): string {
 
 /** Formats a key as it is, for lines that show nothing else of the request. */
 export function keyText(key: Uint8Array): string {
-  return utf8String(key.subarray(0, REQUEST_TEXT.value)) + (key.length > REQUEST_TEXT.value ? "..." : "");
+  return (
+    utf8String(key.subarray(0, REQUEST_TEXT_CHARACTERS)) + (key.length > REQUEST_TEXT_CHARACTERS ? "..." : "")
+  );
 }
 
 interface ShownField {
@@ -142,7 +144,7 @@ class RequestPrinter {
     if (typeof value === "bigint") this.text += `${name}:${scalarText(type, typeName, value)}`;
     else if (type === "message") this.enclosed(name, "{}", () => this.fields(typeName!, value));
     else {
-      const begin = value.subarray(0, REQUEST_TEXT.value);
+      const begin = value.subarray(0, REQUEST_TEXT_CHARACTERS);
       const text = type === "string" ? quotedText(utf8String(begin)) : escapeBytes(begin);
       this.text += `${name}:"${text}${begin.length < value.length ? "..." : ""}"`;
     }
@@ -157,7 +159,7 @@ class RequestPrinter {
   private list<T>(items: readonly T[], print: (item: T) => void): void {
     for (const [i, item] of items.entries()) {
       if (i > 0) this.text += " ";
-      if (this.text.length >= REQUEST_TEXT.value) {
+      if (this.text.length >= REQUEST_TEXT_CHARACTERS) {
         this.text += "...";
         return;
       }

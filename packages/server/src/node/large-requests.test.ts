@@ -168,7 +168,7 @@ test("all long reads together copy a limited number of bytes in a turn", () => {
     lone.turn();
     perTurn.push(held - before);
   }
-  assert.ok(Math.max(...perTurn) < READ_BYTES_PER_TURN.value + 3_000_000, String(perTurn));
+  assert.ok(Math.max(...perTurn) < READ_BYTES_PER_TURN + 3_000_000, String(perTurn));
 });
 
 test("gets of a large value are served a few per turn", () => {

@@ -13,7 +13,7 @@ import {
   RaftRequestField,
 } from "@etcd-ts/proto";
 import { internalRouter } from "../concurrency/local-client.ts";
-import { READ_PAUSE, WRITE_BYTES_IN_FLIGHT } from "../limits.ts";
+import { READ_PAUSE_MS, WRITE_BYTES_IN_FLIGHT } from "../limits.ts";
 import { callerWith } from "../testing/caller.ts";
 import { LoneMember } from "../testing/lone-member.ts";
 
@@ -152,9 +152,9 @@ describe("large reads", () => {
       client.call(range, ALL);
       lone.settle();
     }
-    lone.pass(READ_PAUSE.value - 200);
+    lone.pass(READ_PAUSE_MS - 200);
     assert.deepEqual(clients[1]!.outcomes, []);
-    lone.pass(READ_PAUSE.value + 500);
+    lone.pass(READ_PAUSE_MS + 500);
     assert.deepEqual(clients[2]!.outcomes, ["ok"]);
     assert.deepEqual(
       clients.map(({ isCutOff }) => isCutOff),
@@ -182,7 +182,7 @@ describe("large reads", () => {
     clients[1]!.call(range, ALL);
     lone.settle();
     for (let i = 0; i < 2; i++) {
-      lone.pass(READ_PAUSE.value - 200);
+      lone.pass(READ_PAUSE_MS - 200);
       clients[0]!.read(3_000_000);
     }
     assert.deepEqual(clients[1]!.outcomes, ["ok"]);
@@ -193,7 +193,7 @@ describe("large reads", () => {
     const { lone, budget, clients } = filled(2, 14 * MIB);
     clients[0]!.queue(300_000);
     clients[1]!.call(range, ALL);
-    lone.pass(4 * READ_PAUSE.value);
+    lone.pass(4 * READ_PAUSE_MS);
     assert.deepEqual(clients[1]!.outcomes, ["ok"]);
     assert.equal(budget.cutOffs, 0);
   });
@@ -256,7 +256,7 @@ describe("a flood of writes", () => {
       quiet.call(put, ONE);
       const own = lone.propose(RaftRequestField.put, ONE);
       while (quiet.outcomes.length === 0 || !own.ended) lone.turn();
-      assert.ok(heavy.outcomes.length * (bytes + 1024) < 1.1 * WRITE_BYTES_IN_FLIGHT.value);
+      assert.ok(heavy.outcomes.length * (bytes + 1024) < 1.1 * WRITE_BYTES_IN_FLIGHT);
       lone.settle();
       assert.deepEqual(heavy.outcomes, Array(count).fill("ok"));
     });

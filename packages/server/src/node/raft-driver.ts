@@ -123,8 +123,8 @@ export class RaftDriver {
   constructor(start: RaftStart, sink: RaftSink) {
     this.memberId = start.memberId;
     this.snapshotCatchupEntries = start.snapshotCatchupEntries;
-    this.logBytesMax = start.logBytesMax ?? LOG_BYTES_RETAINED.value;
-    this.followedBytesMax = start.followedBytesMax ?? LOG_BYTES_FOLLOWED.value;
+    this.logBytesMax = start.logBytesMax ?? LOG_BYTES_RETAINED;
+    this.followedBytesMax = start.followedBytesMax ?? LOG_BYTES_FOLLOWED;
     this.sink = sink;
     this.storage = storageOf(start);
     this.node = new RawNode({

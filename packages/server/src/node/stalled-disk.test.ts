@@ -37,9 +37,9 @@ function putWhileStalled(
 
 test("during a disk stall, writes are queued up to a count limit, then rejected", () => {
   const lone = new LoneMember();
-  const outcomes = putWhileStalled(lone, 1, WRITES_WAITING.value + 100);
+  const outcomes = putWhileStalled(lone, 1, WRITES_WAITING + 100);
   const rejected = outcomes.indexOf(ERRORS.tooManyRequests);
-  assert.ok(rejected >= WRITES_WAITING.value && rejected < WRITES_WAITING.value + 5);
+  assert.ok(rejected >= WRITES_WAITING && rejected < WRITES_WAITING + 5);
   lone.isStalled = false;
   lone.settle();
   assert.ok(outcomes.slice(0, rejected).every((outcome) => outcome === "put"));
@@ -48,7 +48,7 @@ test("during a disk stall, writes are queued up to a count limit, then rejected"
 
 test("during a disk stall, large writes are queued up to a byte limit", () => {
   const valueBytes = 1024 * 1024;
-  const most = WRITE_BYTES_WAITING.value / valueBytes;
+  const most = WRITE_BYTES_WAITING / valueBytes;
   const outcomes = putWhileStalled(new LoneMember(), valueBytes, most + 20);
   const rejected = outcomes.indexOf(ERRORS.tooManyRequests);
   assert.ok(rejected >= most && rejected < most + 5);

@@ -262,7 +262,7 @@ export class StateMachine implements ApplierContext {
   }
 
   get txnResponseBytesMax(): number {
-    return Math.max(TXN_RESPONSE_BYTES.value, this.backend.size);
+    return Math.max(TXN_RESPONSE_BYTES, this.backend.size);
   }
 
   /**

@@ -110,7 +110,7 @@ export class WritePath {
   private rejection(proposal: Proposal): Status | undefined {
     const { raft, state, ids, options, maxRequestBytes } = this.context;
     const lag = raft.committedIndex - state.appliedIndex;
-    if (lag > ENTRIES_BEHIND.value && !(options.priorityRequest && mayRunBehind(proposal, lag)))
+    if (lag > ENTRIES_BEHIND && !(options.priorityRequest && mayRunBehind(proposal, lag)))
       return ERRORS.tooManyRequests;
     return proposalBytes(proposal, ids) > maxRequestBytes ? ERRORS.requestTooLarge : undefined;
   }
@@ -118,8 +118,8 @@ export class WritePath {
   /** Clients continue to send while the disk stalls, so the waiting writes are limited. */
   private get hasCapacity(): boolean {
     const { count, bytes } = this.queue;
-    if (count >= WRITES_WAITING.value || bytes >= this.queuedBytesMax) return false;
-    return bytes + this.context.state.pendingBytes < WRITE_BYTES_WAITING.value;
+    if (count >= WRITES_WAITING || bytes >= this.queuedBytesMax) return false;
+    return bytes + this.context.state.pendingBytes < WRITE_BYTES_WAITING;
   }
 
   addChange(change: MembershipChange): void {
@@ -289,7 +289,7 @@ export class WritePath {
    */
   get takesMoreNow(): boolean {
     const { raft, state } = this.context;
-    return this.canAppend && raft.committedIndex - state.appliedIndex <= ENTRIES_BEHIND.value / 2;
+    return this.canAppend && raft.committedIndex - state.appliedIndex <= ENTRIES_BEHIND / 2;
   }
 
   /** Whether something can be proposed in the next turn. */
@@ -388,5 +388,5 @@ export class WritePath {
 
 /** Revocations free space and memory, so they may be further behind than other writes. */
 function mayRunBehind(proposal: Proposal, lag: number): boolean {
-  return proposal.field === RaftRequestField.leaseRevoke && lag <= 2 * ENTRIES_BEHIND.value;
+  return proposal.field === RaftRequestField.leaseRevoke && lag <= 2 * ENTRIES_BEHIND;
 }

@@ -23,7 +23,7 @@ export class ForwardedProposals {
   /** `entries`: those of one message. */
   add(from: bigint, entries: readonly Entry[], nowMs: number): void {
     const bytes = this.bytes + bytesOf(entries);
-    if (bytes > FORWARDED_BYTES_WAITING.value) return;
+    if (bytes > FORWARDED_BYTES_WAITING) return;
     this.bytes = bytes;
     this.waiting.push({ from, entries, sinceMs: nowMs });
   }

@@ -23,7 +23,7 @@ function takeDue(queue: WriteQueue, nowMs = 0): Proposal[] {
 test("a backlog stays in the queue while the window is full, and a small write passes it", () => {
   const [queue, heavy] = [new WriteQueue(), {}];
   for (let i = 0; i < 20; i++) add(queue, heavy, MIB);
-  assert.equal(takeDue(queue).length, WRITE_BYTES_IN_FLIGHT.value / MIB);
+  assert.equal(takeDue(queue).length, WRITE_BYTES_IN_FLIGHT / MIB);
   add(queue, heavy, 10);
   const passing = [add(queue, undefined, 100_000), add(queue, {}, 10)];
   assert.deepEqual(takeDue(queue), passing);
@@ -35,7 +35,7 @@ test("the window narrows while a light writer shares the member with a flood, an
   add(queue, {}, 10);
   assert.equal(takeDue(queue, 0).filter(({ client }) => client === heavy).length, 1);
   queue.retire(1);
-  assert.equal(takeDue(queue, 1000).length, WRITE_BYTES_IN_FLIGHT.value / MIB);
+  assert.equal(takeDue(queue, 1000).length, WRITE_BYTES_IN_FLIGHT / MIB);
 });
 
 test("writes that may be lost stop counting toward the window", () => {

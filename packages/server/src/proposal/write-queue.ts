@@ -19,7 +19,7 @@ import type { Proposal } from "./proposal.ts";
 const ENTRY_WEIGHT = 1024;
 /** The weight that a lane may have in flight outside of the window, and its share of a round. */
 const QUANTUM = 32 * 1024;
-const NARROW_WINDOW = WRITE_BYTES_IN_FLIGHT.value / 4;
+const NARROW_WINDOW = WRITE_BYTES_IN_FLIGHT / 4;
 /** A light writer is expected to write again for this long. */
 const LIGHT_WRITER_MS = 1000;
 
@@ -70,7 +70,7 @@ export class WriteQueue {
   /** Whether a lane may have a write that need not wait for the window. */
   private mayHaveLight = false;
   private readonly batches: Batch[] = [];
-  private window = WRITE_BYTES_IN_FLIGHT.value;
+  private window = WRITE_BYTES_IN_FLIGHT;
   private windowUsed = 0;
   /** When all writes of a lane last overtook the others. */
   private lightWriterAtMs = Number.NEGATIVE_INFINITY;
@@ -117,9 +117,9 @@ export class WriteQueue {
     // Each step leaves a part of the append to the later ones, so that none of them starves.
     while (this.own.weight > 0 && selection.bytes < bytesMax / 2) this.select(this.own, selection);
     if (this.mayHaveLight) this.selectLight(selection, selection.bytes + bytesMax / 2, nowMs);
-    const isFlooded = this.bytes + this.count * ENTRY_WEIGHT > WRITE_BYTES_IN_FLIGHT.value;
+    const isFlooded = this.bytes + this.count * ENTRY_WEIGHT > WRITE_BYTES_IN_FLIGHT;
     const isShared = nowMs < this.lightWriterAtMs + LIGHT_WRITER_MS;
-    this.window = isFlooded && isShared ? NARROW_WINDOW : WRITE_BYTES_IN_FLIGHT.value;
+    this.window = isFlooded && isShared ? NARROW_WINDOW : WRITE_BYTES_IN_FLIGHT;
     const weight = this.selectByDeficit(selection, Math.max(bytesMax, selection.bytes + 1));
     for (const lane of selection.lanes.keys()) {
       lane.waiting.splice(0, lane.selected);

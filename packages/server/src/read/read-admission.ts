@@ -6,13 +6,13 @@
  *   slice, of up to about 2 MB, is never judged. Many of those can fill the budget, which then
  *   fails calls.
  * - One larger read continues too: the head. It pauses while unread responses occupy the memory
- *   that it needs, and drops those whose clients read too slowly (`READ_PAUSE`).
+ *   that it needs, and drops those whose clients read too slowly (`READ_PAUSE_MS`).
  * - The others give up their data and their revision, and wait to become the head. Connections take
  *   turns. One thread collects all responses, so running them one by one costs little throughput.
  */
 
 import { type ByteBudget, FairQueue } from "@etcd-ts/base";
-import { READ_BYTES_NEVER_WAITING, READ_PAUSE } from "../limits.ts";
+import { READ_BYTES_NEVER_WAITING, READ_PAUSE_MS } from "../limits.ts";
 import type { Read, ReadTurn } from "./read.ts";
 
 export type ClientMemory = Pick<
@@ -26,7 +26,7 @@ const FREE_SHARE = 1 / 4;
 const RESERVED_SHARE = 1 / 8;
 /** A slice of the head and the first slice of a new read must fit, even in a small budget. */
 const RESERVED_BYTES_MIN = 6 * 1024 * 1024;
-/** In each `READ_PAUSE`, a client must read this share of its unread responses, or this much. */
+/** In each `READ_PAUSE_MS`, a client must read this share of its unread responses, or this much. */
 const DUE_SHARE = 1 / 10;
 const DUE_BYTES_MAX = 3 * 1024 * 1024;
 
@@ -56,7 +56,7 @@ export class ReadAdmission {
   admit(read: Read): boolean {
     if (read !== this.head) {
       const bytes = read.neededBytes ?? 0;
-      if (bytes <= READ_BYTES_NEVER_WAITING.value || bytes <= FREE_SHARE * this.freeBytes) return true;
+      if (bytes <= READ_BYTES_NEVER_WAITING || bytes <= FREE_SHARE * this.freeBytes) return true;
       if (this.head !== undefined || this.waiting.length > 0) {
         read.setAside?.();
         this.waiting.push(read.client, read);
@@ -87,14 +87,12 @@ export class ReadAdmission {
   /** Waiting does not help if the memory is held by connections, watches or the head itself. */
   private get mustPause(): boolean {
     const { missingBytes } = this;
-    return (
-      missingBytes > 0 && this.memory.unreadBytes > Math.max(missingBytes, READ_BYTES_NEVER_WAITING.value)
-    );
+    return missingBytes > 0 && this.memory.unreadBytes > Math.max(missingBytes, READ_BYTES_NEVER_WAITING);
   }
 
   /** Drops only as much as the head needs. If that is not enough, a new measurement begins. */
   private dropSlowReaders(): void {
-    while (this.mustPause && this.nowMs - this.measuredSinceMs >= READ_PAUSE.value) {
+    while (this.mustPause && this.nowMs - this.measuredSinceMs >= READ_PAUSE_MS) {
       if (this.memory.dropUnread(this.missingBytes)) continue;
       this.memory.expectReading((unreadBytes) => Math.min(Math.ceil(DUE_SHARE * unreadBytes), DUE_BYTES_MAX));
       this.measuredSinceMs = this.nowMs;
@@ -123,7 +121,7 @@ export class ReadAdmission {
     }
     if (!this.isPaused) return undefined;
     if (!this.head!.gone) this.dropSlowReaders();
-    this.isOverdue = nowMs - this.pausedAtMs >= READ_PAUSE.value;
+    this.isOverdue = nowMs - this.pausedAtMs >= READ_PAUSE_MS;
     if (this.mustPause && !this.isOverdue && !this.head!.gone) return undefined;
     this.isPaused = false;
     return this.head;

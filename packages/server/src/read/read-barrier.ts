@@ -38,7 +38,7 @@ export class ReadBarrier {
 
   /** Rejects the read if too many already wait for a round. */
   add(read: Read): void {
-    if (this.next.length >= READS_WAITING.value) read.fail(ERRORS.tooManyRequests);
+    if (this.next.length >= READS_WAITING) read.fail(ERRORS.tooManyRequests);
     else this.next.push(read);
   }
 

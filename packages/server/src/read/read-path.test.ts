@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { READ_RELEASE_TIME } from "../limits.ts";
+import { READ_RELEASE_MS } from "../limits.ts";
 import { BarrierRead } from "./read.ts";
 import { ReadPath } from "./read-path.ts";
 
@@ -21,7 +21,7 @@ test("costly reads that pass the barrier together begin in several turns, in ord
     path.add(
       new BarrierRead(() => {
         begun.push(i);
-        nowMs += READ_RELEASE_TIME.value / 2;
+        nowMs += READ_RELEASE_MS / 2;
       }),
     );
   path.requestReadIndex(0);

@@ -8,7 +8,7 @@
 import { asBuffer, type Clock } from "@etcd-ts/base";
 import { ERRORS, type Status } from "@etcd-ts/proto";
 import type { ReadState } from "@etcd-ts/raft";
-import { READ_RELEASE_TIME } from "../limits.ts";
+import { READ_RELEASE_MS } from "../limits.ts";
 import type { RequestIds } from "../proposal/request-ids.ts";
 import type { Read } from "./read.ts";
 import type { ClientMemory } from "./read-admission.ts";
@@ -118,7 +118,7 @@ export class ReadPath {
     if (!this.barrier.hasReady(appliedIndex)) return;
     const { clock } = this.context;
     const ready = this.barrier.takeReady(appliedIndex);
-    const endMs = clock.nowMs() + READ_RELEASE_TIME.value;
+    const endMs = clock.nowMs() + READ_RELEASE_MS;
     let count = 0;
     while (count < ready.length && (count === 0 || clock.nowMs() < endMs)) this.queue.begin(ready[count++]!);
     this.barrier.putBack(appliedIndex, ready.slice(count));

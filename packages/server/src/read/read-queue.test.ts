@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FROZEN_CLOCK } from "@etcd-ts/base";
 import type { ReadTask } from "@etcd-ts/mvcc";
-import { READ_TIME_PER_TURN, READS_WAITING } from "../limits.ts";
+import { READ_MS_PER_TURN, READS_WAITING } from "../limits.ts";
 import type { Read, ReadProgress } from "./read.ts";
 import { ReadQueue } from "./read-queue.ts";
 
@@ -41,7 +41,7 @@ test("during a disk stall, reads that miss the page cache are queued up to a lim
   let rejection = 0;
   const memory = new Set<number>();
   const read = Object.assign(new PagedRead([1], memory), { fail: () => rejection++ });
-  for (let fetch = 0; fetch < READS_WAITING.value + 10; fetch++) {
+  for (let fetch = 0; fetch < READS_WAITING + 10; fetch++) {
     queue.run(read);
     queue.onFetch(fetch);
   }
@@ -119,7 +119,7 @@ test("reads whose slices take long share the time of a turn, and one continues i
   let slices = 0;
   const queue = new ReadQueue(() => {}, { ...FROZEN_CLOCK, nowMs: () => nowMs });
   const run = () => {
-    nowMs += READ_TIME_PER_TURN.value * 0.6;
+    nowMs += READ_MS_PER_TURN * 0.6;
     slices++;
     return "more" as const;
   };

@@ -85,7 +85,7 @@ export class ReadQueue {
     else if (!this.admission.admit(read)) return;
     switch (progress) {
       case "miss":
-        if (this.waitingCount + this.missed.length < READS_WAITING.value) this.missed.push(read);
+        if (this.waitingCount + this.missed.length < READS_WAITING) this.missed.push(read);
         else {
           read.fail(ERRORS.tooManyRequests);
           this.release(read);

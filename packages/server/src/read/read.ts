@@ -7,7 +7,7 @@
 import { type Activity, type Clock, currentActivity, FROZEN_CLOCK, TimeSlice } from "@etcd-ts/base";
 import type { ReadTask } from "@etcd-ts/mvcc";
 import type { Status } from "@etcd-ts/proto";
-import { READ_BYTES_PER_TURN, READ_TIME_PER_TURN } from "../limits.ts";
+import { READ_BYTES_PER_TURN, READ_MS_PER_TURN } from "../limits.ts";
 
 /**
  * `done`: the caller has the response. `miss`: pages are missing, run it again when they have
@@ -98,14 +98,14 @@ const SLICE = 2000;
  * another copy.
  */
 export class ReadTurn extends TimeSlice {
-  private bytesLeft = READ_BYTES_PER_TURN.value;
+  private bytesLeft = READ_BYTES_PER_TURN;
 
   constructor(clock: Pick<Clock, "nowMs"> = FROZEN_CLOCK) {
-    super(clock, READ_TIME_PER_TURN.value);
+    super(clock, READ_MS_PER_TURN);
   }
 
   get copiedBytes(): number {
-    return READ_BYTES_PER_TURN.value - this.bytesLeft;
+    return READ_BYTES_PER_TURN - this.bytesLeft;
   }
 
   /** Whether all together have copied as much as they may. */
@@ -123,7 +123,7 @@ export class ReadTurn extends TimeSlice {
   }
 
   override renew(): void {
-    this.bytesLeft = READ_BYTES_PER_TURN.value;
+    this.bytesLeft = READ_BYTES_PER_TURN;
     super.renew();
   }
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { FROZEN_CLOCK } from "@etcd-ts/base";
 import type { GrpcServer, UnaryCall, UnaryHandler } from "@etcd-ts/grpc";
 import { decodeLeaseTimeToLiveResponse, LeaseService } from "@etcd-ts/proto";
-import { READ_TIME_PER_TURN } from "../limits.ts";
+import { READ_MS_PER_TURN } from "../limits.ts";
 import { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import { ReadTurn } from "../read/read.ts";
@@ -45,7 +45,7 @@ test("slow responses are built over several turns", () => {
   const queue = new ReadQueue(() => {}, { ...FROZEN_CLOCK, nowMs: () => nowMs });
   const call = { hold() {}, respondInto() {}, responseBytesMax: 100 } as unknown as UnaryCall;
   const response = () => {
-    nowMs += READ_TIME_PER_TURN.value * 0.4;
+    nowMs += READ_MS_PER_TURN * 0.4;
     handled++;
     return Uint8Array.of(1);
   };
@@ -60,7 +60,7 @@ test("a burst of hash requests is computed over several turns", () => {
   let slices = 0;
   const queue = new ReadQueue(() => {}, { ...FROZEN_CLOCK, nowMs: () => nowMs });
   const run = () => {
-    nowMs += READ_TIME_PER_TURN.value * 0.6;
+    nowMs += READ_MS_PER_TURN * 0.6;
     slices++;
     return "more";
   };

@@ -9,11 +9,11 @@ import {
   createTxnRequest,
   encodeTxnRequest,
   type RequestOp,
+  TXN_OPS_IN_TOTAL_MAX,
 } from "@etcd-ts/proto";
-import { TXN_OPS_IN_TOTAL } from "../limits.ts";
 import { countTxnOps } from "./request-size.ts";
 
-const OPS_MAX = TXN_OPS_IN_TOTAL.value;
+const OPS_MAX = TXN_OPS_IN_TOTAL_MAX;
 
 test("64 nested txns with 64 comparisons and 64 operations each are within the limit of a txn", () => {
   const key = utf8Bytes("k");

@@ -1,7 +1,13 @@
 /** Measures a txn before it is decoded. One of 2 MB can have a million operations. */
 
-import { BYTES, eachField, FIELDS_PER_TXN_OP, NESTING_DEPTH_MAX, Reader } from "@etcd-ts/proto";
-import { TXN_OPS_IN_TOTAL } from "../limits.ts";
+import {
+  BYTES,
+  eachField,
+  FIELDS_PER_TXN_OP,
+  NESTING_DEPTH_MAX,
+  Reader,
+  TXN_OPS_IN_TOTAL_MAX,
+} from "@etcd-ts/proto";
 
 /** Times `--max-txn-ops`. A txn without nested txns has at most three times as many. */
 export const LARGE_TXN_FACTOR = 8;
@@ -14,7 +20,7 @@ const VALUES_OF_AN_OP = 3;
 
 /** The limit on all levels together, for this value of `--max-txn-ops`. */
 export function txnOpsInTotalMax(maxTxnOps: number): number {
-  return Math.max(TXN_OPS_IN_TOTAL.value, LARGE_TXN_FACTOR * maxTxnOps);
+  return Math.max(TXN_OPS_IN_TOTAL_MAX, LARGE_TXN_FACTOR * maxTxnOps);
 }
 
 /**

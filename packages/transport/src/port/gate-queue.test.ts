@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { GateQueue, GateScheduler } from "./gate-queue.ts";
-import { ANONYMOUS_TIME } from "./limits.ts";
+import { ANONYMOUS_MS_PER_TURN } from "./limits.ts";
 
 /** Each step takes `shares` of a turn's time. Returns the steps of each turn. */
 async function turnsOf(
@@ -16,7 +16,7 @@ async function turnsOf(
   let turn = "";
   for (const [port, host, hasPriority] of steps) {
     const step = () => {
-      nowMs += shares * ANONYMOUS_TIME.value;
+      nowMs += shares * ANONYMOUS_MS_PER_TURN;
       turn += host;
     };
     ports[port].add(host, step, hasPriority);

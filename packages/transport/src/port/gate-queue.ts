@@ -8,7 +8,7 @@
  */
 
 import { type Clock, FairQueue, SliceScheduler, TimeSlice, threadCpuMs } from "@etcd-ts/base";
-import { ANONYMOUS_TIME } from "./limits.ts";
+import { ANONYMOUS_MS_PER_TURN } from "./limits.ts";
 
 // Captured on import, so that the fake timers of one test do not stop the ports of the next.
 const { setTimeout } = globalThis;
@@ -28,7 +28,7 @@ export class GateScheduler {
   private isScheduled = false;
 
   constructor(clock: Pick<Clock, "nowMs">) {
-    this.slice = new TimeSlice(clock, ANONYMOUS_TIME.value);
+    this.slice = new TimeSlice(clock, ANONYMOUS_MS_PER_TURN);
     this.ports = new SliceScheduler(
       this.slice,
       (port) => port.runStep(),
@@ -50,7 +50,7 @@ export class GateScheduler {
   private readonly runTurn = (): void => {
     const { slice } = this;
     slice.carryOver();
-    if (slice.usedMs >= PAUSE_FROM_MS) setTimeout(() => setImmediate(this.runTurn), ANONYMOUS_TIME.value);
+    if (slice.usedMs >= PAUSE_FROM_MS) setTimeout(() => setImmediate(this.runTurn), ANONYMOUS_MS_PER_TURN);
     else if (slice.isSpent) setImmediate(this.runTurn);
     else {
       this.isScheduled = false;

@@ -11,7 +11,9 @@ import { ByteBudget, currentActivity } from "@etcd-ts/base";
 import { TestAuthority } from "../testing/test-authority.ts";
 import { GateQueue, GateScheduler } from "./gate-queue.ts";
 import { InputGate } from "./input-gate.ts";
-import { ANONYMOUS_TIME, HANDSHAKE_BYTES } from "./limits.ts";
+import { ANONYMOUS_MS_PER_TURN } from "./limits.ts";
+
+const HANDSHAKE_BYTES = 12 * 1024;
 
 const secureContext = createSecureContext(new TestAuthority("ca").issue({}));
 
@@ -23,7 +25,7 @@ async function listen(t: TestContext) {
     budget,
     queue: new GateQueue(new GateScheduler({ nowMs: () => nowMs })),
     precedence: "client",
-    handshakeBytesMax: HANDSHAKE_BYTES.value,
+    handshakeBytesMax: HANDSHAKE_BYTES,
   } as const;
   const server = createServer({ allowHalfOpen: true }).listen(0, "127.0.0.1");
   await once(server, "listening");
@@ -37,7 +39,7 @@ async function listen(t: TestContext) {
     return { client, socket, gate };
   };
   const spend = (shares: number) => {
-    nowMs += shares * ANONYMOUS_TIME.value;
+    nowMs += shares * ANONYMOUS_MS_PER_TURN;
   };
   return { budget, pair, spend };
 }
@@ -128,7 +130,7 @@ for (const isTooLong of [false, true]) {
   test(`a handshake just ${isTooLong ? "above" : "below"} its limit ${isTooLong ? "fails" : "succeeds"}`, async (t) => {
     const { client, socket, gate } = await (await listen(t)).pair();
     // Each takes 250 bytes of the hello, whose other parts take less than 2,000.
-    const length = Math.ceil((HANDSHAKE_BYTES.value - (isTooLong ? 0 : 2500)) / 250);
+    const length = Math.ceil((HANDSHAKE_BYTES - (isTooLong ? 0 : 2500)) / 250);
     const ALPNProtocols = Array.from({ length }, () => "x".repeat(249));
     const sender = connectTls({ socket: client, rejectUnauthorized: false, ALPNProtocols });
     sender.on("error", () => {}).end(Buffer.alloc(10_000));

@@ -26,7 +26,6 @@ import {
   withActivity,
 } from "@etcd-ts/base";
 import type { GateQueue } from "./gate-queue.ts";
-import { HANDSHAKE_BYTES } from "./limits.ts";
 
 /** Holds a flight of a handshake, and takes about a millisecond if it is full of requests. */
 const CHUNK_BYTES = 4096;
@@ -55,7 +54,10 @@ export interface GateOptions {
   readonly queue: GateQueue;
   /** The precedence of a connection that has authenticated. */
   readonly precedence: Precedence;
-  /** The limit for a client's messages in a TLS handshake. Default: only OpenSSL's. */
+  /**
+   * The limit for a client's messages in a TLS handshake. Default: only OpenSSL's, which verifies
+   * every signature of a chain in one step, even if the chain is not trusted.
+   */
   readonly handshakeBytesMax?: number | undefined;
 }
 
@@ -153,7 +155,7 @@ export class InputGate implements Scheduler {
     if (!this.isInHandshake) this.deliver(chunk.subarray(allowed));
     else
       this.socket.destroy(
-        new Error(`tls: handshake is longer than ${HANDSHAKE_BYTES.flag} (${handshakeBytesMax})`),
+        new Error(`tls: handshake is longer than --max-tls-handshake-bytes (${handshakeBytesMax})`),
       );
   }
 

@@ -85,7 +85,7 @@ export class ListeningSocket {
    * on copies of the same socket.
    */
   private listen(): void {
-    while (this.servers.length < ACCEPTED_AT_ONCE.value) {
+    while (this.servers.length < ACCEPTED_AT_ONCE) {
       const server = createServer({ noDelay: true }, (socket) => this.onSocket?.(socket));
       // A thread that is terminated before Node owns the copy would leave the port open.
       throughNativeGate(() => server.listen({ fd: duplicate(this.descriptor) }, QUEUE_MAX));

@@ -10,7 +10,7 @@ import { Worker } from "node:worker_threads";
 import { ByteBudget } from "@etcd-ts/base";
 import { PREFACE } from "./http2-preface.ts";
 import type { InputGate } from "./input-gate.ts";
-import { ACCEPTED_AT_ONCE, HANDSHAKE_TIME } from "./limits.ts";
+import { ACCEPTED_AT_ONCE, HANDSHAKE_TIMEOUT_MS } from "./limits.ts";
 import { type ListenAddress, ListeningSocket } from "./listening-socket.ts";
 import {
   ConnectionCount,
@@ -224,7 +224,7 @@ it("a burst of connections is accepted over several turns", async () => {
     await new Promise(setImmediate);
     perTurn.push(taken - before);
   }
-  assert.ok(Math.max(...perTurn) <= ACCEPTED_AT_ONCE.value, String(perTurn));
+  assert.ok(Math.max(...perTurn) <= ACCEPTED_AT_ONCE, String(perTurn));
   assert.ok(perTurn.filter((count) => count > 0).length < 90 / 2, String(perTurn));
 });
 
@@ -284,7 +284,7 @@ it("the handshake timeout does not end a connection whose input waits for its tu
     ...handshakes,
     begin(accepted, then, onHandshake, gate) {
       (gate as InputGate).later(() => {});
-      t.mock.timers.tick(HANDSHAKE_TIME.value);
+      t.mock.timers.tick(HANDSHAKE_TIMEOUT_MS);
       return handshakes.begin(accepted, then, onHandshake, gate);
     },
   };

@@ -16,7 +16,7 @@ import type { TLSSocket } from "node:tls";
 import { GateQueue } from "./gate-queue.ts";
 import { PREFACE } from "./http2-preface.ts";
 import { type GateOptions, InputGate } from "./input-gate.ts";
-import { ANONYMOUS_CONNECTIONS, HANDSHAKE_TIME } from "./limits.ts";
+import { ANONYMOUS_CONNECTIONS, HANDSHAKE_TIMEOUT_MS } from "./limits.ts";
 import type { ListeningSocket } from "./listening-socket.ts";
 import { PendingConnection } from "./pending-connection.ts";
 
@@ -98,7 +98,7 @@ export class PortListener implements CountedPort {
     if (gate === undefined) return void socket.destroy();
     count.track(socket);
     count.track(gate.reader);
-    const anonymousMax = count.isFull ? ANONYMOUS_SPARED : ANONYMOUS_CONNECTIONS.value;
+    const anonymousMax = count.isFull ? ANONYMOUS_SPARED : ANONYMOUS_CONNECTIONS;
     if (budget.anonymous.size > anonymousMax) budget.evictSomeAnonymous();
     if (socket.destroyed) return;
     const connection: PendingConnection = new PendingConnection(socket, gate, () =>
@@ -124,7 +124,7 @@ export class PortListener implements CountedPort {
     const { plain } = this.options;
     const tls = this.options.tls!;
     const { socket } = connection;
-    if (plain === undefined) connection.setTimeout(HANDSHAKE_TIME.value);
+    if (plain === undefined) connection.setTimeout(HANDSHAKE_TIMEOUT_MS);
     connection.readFirst(
       undefined,
       ([first]) => first,
@@ -142,7 +142,7 @@ export class PortListener implements CountedPort {
   private beginHandshake(connection: PendingConnection, firstBytes: Buffer): void {
     const { socket, gate } = connection;
     const tls = this.options.tls!;
-    connection.setTimeout(HANDSHAKE_TIME.value);
+    connection.setTimeout(HANDSHAKE_TIMEOUT_MS);
     const onSecure = (secured: TLSSocket): void => {
       connection.secure(secured);
       if (secured.authorized) gate.open();

@@ -3,7 +3,7 @@ import { EventEmitter } from "node:events";
 import type { Socket } from "node:net";
 import { mock, test } from "node:test";
 import type { TLSSocket } from "node:tls";
-import { RecordOverhead, TLS_OVERHEAD } from "./record-overhead.ts";
+import { RecordOverhead, TLS_OVERHEAD_BYTES } from "./record-overhead.ts";
 
 const PERIOD_MS = 100;
 
@@ -30,7 +30,7 @@ test("only a connection whose TLS records carry no data is closed", () => {
   for (let period = 0; period < 10; period++) {
     talking!.wire.bytesRead += 39_000; // A thousand pings, each in a record of its own.
     talking!.bytesRead += 17_000;
-    changingKeys!.wire.bytesRead += Math.ceil(TLS_OVERHEAD.value / 10);
+    changingKeys!.wire.bytesRead += Math.ceil(TLS_OVERHEAD_BYTES / 10);
     slow!.wire.bytesRead += 8203; // Half of a full record.
     slow!.bytesRead += (period % 2) * 16_384;
     late!.emit("close");

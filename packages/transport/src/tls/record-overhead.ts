@@ -8,20 +8,18 @@
 
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
-import { type Limit, startTicker, type Ticker } from "@etcd-ts/base";
+import { startTicker, type Ticker } from "@etcd-ts/base";
 
 /** The default heartbeat interval, so that the checks need no wake-ups of their own. */
 const CHECK_EVERY_MS = 100;
 /** Exceeds the size of a one-byte record in every cipher suite. */
 const WIRE_BYTES_PER_DATA_BYTE = 128;
 
-export const TLS_OVERHEAD: Limit = {
-  name: "TLS records without application data",
-  value: 32 * 1024,
-  unit: "bytes",
-  reason: "Key updates and empty records are cheap to send, and other clients wait while they are read.",
-  whenFull: "the connection is closed",
-};
+/**
+ * Records without application data, such as key updates, are cheap to send, and other clients wait
+ * while they are read.
+ */
+export const TLS_OVERHEAD_BYTES = 32 * 1024;
 
 /** Counts the encrypted input of a connection. */
 export type Wire = Pick<Socket, "bytesRead">;
@@ -72,7 +70,7 @@ export class RecordOverhead {
       counted.wireBytes = wireBytes;
       counted.dataBytes = dataBytes;
       counted.debtBytes = Math.max(0, counted.debtBytes + overhead);
-      if (counted.debtBytes > TLS_OVERHEAD.value) this.onExceeded(secured);
+      if (counted.debtBytes > TLS_OVERHEAD_BYTES) this.onExceeded(secured);
     }
   }
 }

@@ -7,7 +7,7 @@
 import type { Worker } from "node:worker_threads";
 import { HERE, type Logger, startThread } from "@etcd-ts/base";
 import type { RotationConfig } from "@etcd-ts/logging";
-import { AUDIT_BACKLOG } from "../../limits.ts";
+import { AUDIT_BACKLOG_BYTES } from "../../limits.ts";
 
 export interface AuditWorkerData {
   readonly path: string;
@@ -52,7 +52,7 @@ export class AuditFile {
   }
 
   readonly write = (line: string): void => {
-    if (this.waitingCharacters >= (this.options.backlogMax ?? AUDIT_BACKLOG.value)) {
+    if (this.waitingCharacters >= (this.options.backlogMax ?? AUDIT_BACKLOG_BYTES)) {
       this.lose(1, "the disk is too slow");
       return;
     }

@@ -3,58 +3,27 @@
  * nothing is kept.
  */
 
-import type { Limit } from "@etcd-ts/base";
 import type { CallMeter, Router, UnaryCall } from "@etcd-ts/grpc";
 import {
   type ClientsRequest,
   Code,
   ERRORS,
-  PREFIX_LIMITS,
   type PrefixesRequest,
   type Status,
   UsageService,
 } from "@etcd-ts/proto";
 import { type MethodRow, type ServedMember, unary, whenCancelled } from "@etcd-ts/server";
 import type { Attach } from "../feature.ts";
-import { CLIENTS_MAX, ClientTable } from "./client-table.ts";
+import { ClientTable } from "./client-table.ts";
 import { PrefixesRead } from "./largest-prefixes.ts";
 
+/** A scan reads the whole database, and a measurement adds work to every request. */
 const CALLS_MAX = 8;
+/** A response is encoded in one turn. */
 const PREFIXES_MAX = 1000;
+/** A forgotten measurement would never end. */
 const DURATION_MS_MAX = 60_000;
 const STREAMS_PER_TURN = 2000;
-
-export const USAGE_LIMITS: readonly Limit[] = [
-  {
-    name: "concurrent scans and measurements",
-    value: CALLS_MAX,
-    unit: "requests",
-    reason: "A scan reads the whole database, and a measurement adds work to every request.",
-    whenFull: "Rejected: too many requests.",
-  },
-  {
-    name: "duration of a measurement",
-    value: DURATION_MS_MAX,
-    unit: "ms",
-    reason: "A forgotten measurement would never end.",
-    whenFull: "Rejected: invalid argument.",
-  },
-  {
-    name: "clients that one measurement tracks",
-    value: CLIENTS_MAX,
-    unit: "count",
-    reason: "Every connection can have its own row.",
-    whenFull: "Further clients are summed as `(others)`.",
-  },
-  {
-    name: "prefixes in a response",
-    value: PREFIXES_MAX,
-    unit: "count",
-    reason: "The response is encoded in one turn.",
-    whenFull: "Rejected: invalid argument.",
-  },
-  ...PREFIX_LIMITS,
-];
 
 const { prefixes, clients } = UsageService.methods;
 

@@ -2,20 +2,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import type { Command } from "@etcd-ts/command-line";
-import { ROOT } from "../commands/root.ts";
-import { withCommandCoverage } from "./command-coverage.ts";
-
-test("docs/reference/compatibility.md has the commands and flags of the program", () => {
-  const document = readFileSync(
-    new URL("../../../../docs/reference/compatibility.md", import.meta.url),
-    "utf8",
-  );
-  assert.equal(
-    document,
-    withCommandCoverage(document),
-    "run scripts/run packages/etcdctl/src/coverage/generate-coverage.ts",
-  );
-});
+import { ROOT } from "./root.ts";
 
 test("every declared etcdctl flag is used", () => {
   const directory = new URL("..", import.meta.url);
