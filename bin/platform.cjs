@@ -4,7 +4,7 @@
  */
 const OLDEST = [20, 19];
 /** These programs make no system calls of their own. */
-const PORTABLE = ["etcdctl", "benchmark"];
+const PORTABLE = ["etcdctl"];
 
 function mustSupport(program) {
   const missing = unmetRequirement(program);

@@ -1,4 +1,3 @@
-/** The commands, for tests, and the password prompt, for `benchmark`. */
+/** The commands, for tests. */
 
 export { ROOT } from "./commands/root.ts";
-export { askPassword } from "./session/prompt.ts";

@@ -41,7 +41,6 @@ interface ConnectionOptions {
   readonly done: (latencyMs: number, ok: boolean) => void;
   readonly lost: (reason: string) => void;
   readonly tlsOptions?: tls.ConnectionOptions | undefined;
-  readonly token?: string | undefined;
 }
 
 export class Connection {
@@ -75,12 +74,12 @@ export class Connection {
    * `done(latencyMs, ok)` is called at the end of each call, and `lost(reason)` at the end of the
    * connection.
    */
-  constructor(url: string, path: string, { next, done, lost, tlsOptions, token }: ConnectionOptions) {
+  constructor(url: string, path: string, { next, done, lost, tlsOptions }: ConnectionOptions) {
     const { hostname: host, port, protocol } = new URL(url);
     this.next = next;
     this.done = done;
     this.lost = lost;
-    this.head = requestHead(path, `${host}:${port}`, protocol.slice(0, -1), token);
+    this.head = requestHead(path, `${host}:${port}`, protocol.slice(0, -1));
     this.socket =
       protocol === "https:"
         ? tls.connect({ host, port: Number(port), ALPNProtocols: ["h2"], ...tlsOptions })

@@ -13,31 +13,20 @@ export const WINDOW_INITIAL = 65_535;
 const CONNECTION_WINDOW = 2 ** 30;
 
 /** The first bytes of a client. */
-export const PREFACE = prefaceOf(WINDOW_MAX, CONNECTION_WINDOW);
+export const PREFACE = Buffer.concat([
+  Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"),
+  frame(SETTINGS, 0, 0, setting(1, 0), setting(4, WINDOW_MAX)),
+  frame(WINDOW_UPDATE, 0, 0, uint32(CONNECTION_WINDOW - WINDOW_INITIAL)),
+]);
 
-/** For a client that accepts this many bytes before it sends window updates. */
-export function prefaceOf(streamWindow: number, connectionWindow: number) {
-  return Buffer.concat([
-    Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"),
-    frame(SETTINGS, 0, 0, setting(1, 0), setting(4, streamWindow)),
-    connectionWindow > WINDOW_INITIAL
-      ? frame(WINDOW_UPDATE, 0, 0, uint32(connectionWindow - WINDOW_INITIAL))
-      : Buffer.alloc(0),
-  ]);
-}
-
-/**
- * The HEADERS frame of a gRPC call without its stream id. No header enters a table. `token`
- * identifies the caller; empty: none.
- */
-export function requestHead(path: string, authority: string, scheme: string, token = "") {
+/** The HEADERS frame of a gRPC call without its stream id. No header enters a table. */
+export function requestHead(path: string, authority: string, scheme: string) {
   const block = Buffer.concat([
     Buffer.from([0x83, scheme === "https" ? 0x87 : 0x86]),
     literal(":path", path),
     literal(":authority", authority),
     literal("te", "trailers"),
     literal("content-type", "application/grpc"),
-    token === "" ? Buffer.alloc(0) : literal("token", token),
   ]);
   return frame(HEADERS, END_HEADERS, 0, block);
 }

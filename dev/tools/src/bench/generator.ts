@@ -3,15 +3,13 @@
  * Prints one line of JSON with the number of responses in the measured time and their latencies.
  *
  *     url, path        address and path
- *     call             put, random-put, get, serializable-get, range, count, txn, fill or login
+ *     call             put, random-put, get, serializable-get, range, count, txn or fill
  *     keys             how many keys are used at random; 1: one hot key
  *     connections, streams
  *     warmUpSeconds, seconds     0 seconds: each key once (fill)
  *     limit, revision  for ranges
  *     ratePerSecond    limit of the calls per second
  *     valueBytes       for puts and fills
- *     token            auth token of the calls; empty: none
- *     user, password   for logins
  */
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -24,7 +22,6 @@ import {
   getMessage,
   KEY_DIGITS,
   keyOf,
-  loginMessage,
   putMessage,
   putsPerFrame,
   rangeMessage,
@@ -54,7 +51,6 @@ const connections = Array.from(
       done: onDone,
       lost: onLost,
       tlsOptions: { rejectUnauthorized: false },
-      token: options.token,
     }),
 );
 
@@ -135,7 +131,7 @@ function take() {
   return next();
 }
 
-function source({ call, keys, limit, revision, valueBytes, user = "", password = "" }: GeneratorOptions) {
+function source({ call, keys, limit, revision, valueBytes }: GeneratorOptions) {
   switch (call) {
     case "put":
       return patched(framed(putMessage(0, valueBytes)), keys);
@@ -153,8 +149,6 @@ function source({ call, keys, limit, revision, valueBytes, user = "", password =
       return constant(framed(rangeMessage(0, { countOnly: true })));
     case "fill":
       return fills(keys, valueBytes);
-    case "login":
-      return constant(framed(loginMessage(user, password)));
     default:
       throw new Error(`unknown call ${call}`);
   }
@@ -206,5 +200,5 @@ function fills(keys: number, valueBytes?: number) {
 }
 
 function pathOf({ call }: GeneratorOptions) {
-  return call === "login" ? "/etcdserverpb.Auth/Authenticate" : `/etcdserverpb.KV/${PATHS[call] ?? "Range"}`;
+  return `/etcdserverpb.KV/${PATHS[call] ?? "Range"}`;
 }

@@ -36,9 +36,6 @@ export type GeneratorOptions = typeof DEFAULTS & {
   url: string;
   call: string;
   valueBytes?: number;
-  token?: string;
-  user?: string;
-  password?: string;
 };
 
 export type LoadOptions = Partial<GeneratorOptions>;
@@ -142,7 +139,7 @@ async function reportsOfTool(server: Server, args: string[]) {
  */
 export async function watchersOn(
   server: Server,
-  options: { watchers: number; connections?: number; streams?: number; key?: string; reads?: boolean },
+  options: { watchers: number; connections?: number; streams?: number; key?: string },
 ) {
   const before = await server.metric("etcd_debugging_mvcc_watcher_total");
   const all = { url: server.url, connections: 50, streams: 1, ...options };
@@ -158,8 +155,6 @@ export async function watchersOn(
   };
   await count(before + options.watchers);
   return {
-    /** For watchers that do not read: from now on they read nothing at all. */
-    stopReading: () => child.kill("SIGUSR2"),
     async stop() {
       child.kill("SIGKILL");
       await count(before);

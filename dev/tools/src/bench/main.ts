@@ -9,7 +9,7 @@
  *
  * The second form prints the table of `large-database.ts` instead.
  *
- * `--rows` also takes the scenarios of `scenarios/index.ts`, such as `restarts` or `lease-expiry`.
+ * `--rows` also takes the scenarios of `scenarios/index.ts`, such as `failover`.
  * They run only when named, scale with `--keys` and `--seconds`, and print a table each.
  *
  * A contender is `upstream`, `ours`, or the path of an etcd. `npm run upstream` installs

@@ -59,10 +59,6 @@ export function fillMessage(lo: number, hi: number, valueBytes?: number) {
   return Buffer.concat(puts);
 }
 
-export function loginMessage(user: string, password: string) {
-  return Buffer.concat([bytes(1, Buffer.from(user)), bytes(2, Buffer.from(password))]);
-}
-
 /** A WatchRequest that creates a watch of one key from now on. */
 export function watchMessage(key: string) {
   return bytes(1, bytes(1, Buffer.from(key)));
@@ -76,10 +72,10 @@ export function framed(message: Buffer) {
 
 const none = Buffer.alloc(0);
 
-export function bytes(field: number, content: Buffer) {
+function bytes(field: number, content: Buffer) {
   return Buffer.concat([encodeVarint(field * 8 + 2), encodeVarint(content.length), content]);
 }
 
-export function number(field: number, value: number) {
+function number(field: number, value: number) {
   return Buffer.concat([encodeVarint(field * 8), encodeVarint(value)]);
 }

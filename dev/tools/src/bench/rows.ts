@@ -41,7 +41,7 @@ export interface Row {
   readonly alternations?: number;
   readonly load: Load;
   /** The member that gets the load. Default: the leader. */
-  readonly at?: "follower" | "proxy";
+  readonly at?: "proxy";
   readonly cpuOf?: "follower" | "proxy";
 }
 
@@ -345,34 +345,11 @@ export const ROWS: Row[] = [
     cpuOf: "follower",
   },
   {
-    id: "three-put-follower",
-    title: "three members: put at a follower; CPU of all",
-    store: "three",
-    target: 3,
-    at: "follower",
-    load: onRandomKeys("put"),
-  },
-  {
     id: "three-put-one",
     title: "three members: put at the leader, one in flight",
     store: "three",
     target: 1,
     load: onRandomKeys("put", { connections: 1, streams: 1 }),
-  },
-  {
-    id: "three-get",
-    title: "three members: get, linearizable, at the leader",
-    store: "three",
-    target: 3,
-    load: onRandomKeys("get"),
-  },
-  {
-    id: "three-get-follower",
-    title: "three members: get, linearizable, at a follower",
-    store: "three",
-    target: 3,
-    at: "follower",
-    load: onRandomKeys("get"),
   },
   proxyRow("put", "put, random keys", onRandomKeys("put")),
   proxyRow("get", "get, random keys", onRandomKeys("get")),

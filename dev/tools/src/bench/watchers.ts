@@ -6,7 +6,6 @@
  *     connections, streams   number of connections, and of streams on each
  *     watchers     total number
  *     key          the key that all watch; undefined: each has its own, which is never written
- *     reads        false: nothing is read after the creation, and HTTP/2's windows are minimal
  */
 import net from "node:net";
 import {
@@ -18,11 +17,9 @@ import {
   HEADERS,
   PING,
   PREFACE,
-  prefaceOf,
   requestHead,
   SETTINGS,
   uint32,
-  WINDOW_INITIAL,
   WINDOW_MAX,
   WINDOW_UPDATE,
 } from "./frames.ts";
@@ -33,7 +30,7 @@ const WINDOW_REFILL = 2 ** 28;
 const CREATES_AT_A_TIME = 500;
 const PAUSE_MS = 5;
 
-const { url, connections, streams, watchers, key, reads = true } = JSON.parse(process.argv[2]!);
+const { url, connections, streams, watchers, key } = JSON.parse(process.argv[2]!);
 
 class WatchingConnection {
   private socket;
@@ -46,7 +43,7 @@ class WatchingConnection {
     this.socket = net.connect({ host, port: Number(port), noDelay: true });
     this.socket.on("error", (error) => lost(error.message));
     this.socket.on("data", (chunk) => this.onData(chunk));
-    this.socket.write(reads ? PREFACE : prefaceOf(WINDOW_INITIAL, WINDOW_INITIAL));
+    this.socket.write(PREFACE);
     this.head = requestHead("/etcdserverpb.Watch/Watch", `${host}:${port}`, "http");
   }
 
@@ -60,10 +57,6 @@ class WatchingConnection {
 
   watch(id: number, keys: string[]) {
     this.socket.write(frame(DATA, 0, id, ...keys.map((name) => framed(watchMessage(name)))));
-  }
-
-  stopReading() {
-    this.socket.pause();
   }
 
   private onData(chunk: Buffer) {
@@ -86,7 +79,7 @@ class WatchingConnection {
       }
     }
     if (at < data.length) this.rest = Buffer.from(data.subarray(at));
-    if (!reads || this.consumed < WINDOW_REFILL) return;
+    if (this.consumed < WINDOW_REFILL) return;
     this.socket.write(frame(WINDOW_UPDATE, 0, 0, uint32(this.consumed)));
     this.consumed = 0;
   }
@@ -115,9 +108,6 @@ for (let made = 0; made < watchers; ) {
   }
   await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
 }
-process.on("SIGUSR2", () => {
-  if (!reads) for (const connection of all) connection.stopReading();
-});
 setInterval(() => {}, WINDOW_MAX);
 
 function idOf(stream: number) {

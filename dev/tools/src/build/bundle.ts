@@ -21,8 +21,8 @@ import { licensesText, packagesOf } from "./licenses.ts";
 import { placeForThisSystem } from "./native-library.ts";
 
 /** A change to these files needs no new bundles. */
-const NEVER_BUNDLED = /\.(test|bench|fuzz)\.ts$|\/src\/testing\//;
-const EXECUTABLES = ["etcd", "etcdctl", "etcdutl", "proxy", "benchmark"];
+const NEVER_BUNDLED = /\.(test|fuzz)\.ts$|\/src\/testing\//;
+const EXECUTABLES = ["etcd", "etcdctl", "etcdutl", "proxy"];
 export const OUT_DIR = join(ROOT, "dist", "bin");
 /** What `import "etcd-ts"` loads. One CommonJS bundle serves both `import` and `require`. */
 export const LIBRARY = join(ROOT, "packages", "embed", "src", "library", "index.ts");

@@ -31,7 +31,7 @@ export const ARCHIVE_NAME = `etcd-ts-v${version}-linux-${process.arch === "x64" 
 const RUNTIME = `etcd-runtime-v${version}`;
 const PROGRAMS = ["etcd", "etcdctl", "etcdutl"];
 const ADDON = `dist/native/linux-${process.arch}/linux_${process.arch}/koffi.node`;
-const UNUSED_BUNDLES = /\.map$|^(types|benchmark\.js|library(-raw)?\.js|member-worker\.js)$/;
+const UNUSED_BUNDLES = /\.map$|^(types|library(-raw)?\.js|member-worker\.js)$/;
 
 /** Creates `directory` from the current build and from `node`, and runs each program in it. */
 export async function assembleArchive(node: string, directory: string): Promise<void> {

@@ -5,32 +5,16 @@ import { median } from "../statistics.ts";
 import { fixed, markdown } from "../table.ts";
 import { backupTo } from "./backup.ts";
 import { callCounts } from "./call-counts.ts";
-import { defragmentation } from "./defragmentation.ts";
+import { commandStarts } from "./command-starts.ts";
 import { failover } from "./failover.ts";
-import { leaseExpiry } from "./lease-expiry.ts";
-import { idleWatchers, slowWatchers, snapshotMemory, valueCache } from "./memory.ts";
 import type { Figures, Scenario, Setup } from "./scenario.ts";
-import { commandStarts, manyRevisions, restarts } from "./starts.ts";
-import { users } from "./users.ts";
-import { waits } from "./waits.ts";
 
 export const SCENARIOS: Record<string, Scenario> = {
-  waits,
   "call-counts": callCounts,
-  restarts,
   failover: failover(3),
   "failover-five": failover(5),
   "failover-long-timeout": failover(3, ["--election-timeout=5000"]),
-  "many-revisions": manyRevisions,
   "etcdctl-start": commandStarts,
-  "values-cached": valueCache(4096),
-  "values-uncached": valueCache(512),
-  defragmentation,
-  "idle-watchers": idleWatchers,
-  "slow-watchers": slowWatchers,
-  "snapshot-memory": snapshotMemory,
-  "lease-expiry": leaseExpiry,
-  users,
   "backup-none": backupTo("none"),
   "backup-directory": backupTo("directory"),
   "backup-s3": backupTo("s3"),
