@@ -11,15 +11,12 @@ import { ALL, auth, connect, get, kv, lease, pair, put, watchStream } from "../f
 
 const WATCHERS = "etcd_debugging_mvcc_watcher_total";
 
-/** A process that a signal ends writes no coverage. */
-const EXIT_ON_SIGTERM = "--import=data:text/javascript,process.on('SIGTERM',()=>process.exit())";
-
 const member = await startEmbedded({ after });
 const proxy = await startProxy({ after }, member);
 
 async function startProxy(t: Scope, { clientUrl }: Embedded, ...more: string[]): Promise<Member> {
-  const [flags, env] = [[`--endpoints=${clientUrl}`, ...more], { NODE_OPTIONS: EXIT_ON_SIGTERM }];
-  const started = await Member.create({ program: ours("etcd"), proxy: "grpc-proxy", flags, env });
+  const flags = [`--endpoints=${clientUrl}`, ...more];
+  const started = await Member.create({ program: ours("etcd"), proxy: "grpc-proxy", flags });
   t.after(() => started.stop().finally(() => started.dispose()));
   return await started.start();
 }

@@ -1,5 +1,4 @@
-import { dirname, join, normalize } from "node:path";
-import { importsOf, isForDevelopment, type Source } from "./source-text.ts";
+/** Checks the `file:function` references in ARCHITECTURE.md. */
 
 const STEP = /`((?:packages|dev|scripts|tests)\/[^`:]+\.(?:ts|mjs)):([A-Za-z]\w*)`/g;
 
@@ -15,36 +14,6 @@ export function brokenSteps(text: string, read: (path: string) => string | undef
     else if (!definition(name!).test(source)) lost.push(`${path}: defines no ${name}`);
   }
   return lost;
-}
-
-/**
- * Returns the imports that contradict the table of directories, and the directories that it lacks.
- */
-export function upwardImports(text: string, sources: readonly Source[]) {
-  const rows = text
-    .split(/The directories of `server`/)[1]!
-    .split("\n\n")[1]!
-    .split("\n")
-    .slice(2);
-  const rowOf = new Map<string, number>();
-  for (const [row, line] of rows.entries())
-    for (const [, directory] of line.split("|")[1]!.matchAll(/`([^`]+)`/g)) rowOf.set(directory!, row);
-  const home = join("packages", "server", "src");
-  const directoryOf = (path: string) => path.slice(home.length + 1).split("/", 2);
-  const wrong = new Set<string>();
-  for (const { path, text } of sources) {
-    const [from, isInDirectory] = directoryOf(path);
-    if (!path.startsWith(`${home}/`) || isInDirectory === undefined || isForDevelopment(path)) continue;
-    if (!rowOf.has(from!)) wrong.add(`the table of directories lacks ${from}`);
-    for (const { specifier } of importsOf(text)) {
-      const [to] = specifier.startsWith("..")
-        ? directoryOf(normalize(join(dirname(path), specifier)))
-        : [from];
-      if (to !== from && rowOf.get(to!)! <= rowOf.get(from!)!)
-        wrong.add(`${path}: ${to} is not below ${from}`);
-    }
-  }
-  return [...wrong];
 }
 
 function definition(name: string) {

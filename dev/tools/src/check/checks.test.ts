@@ -6,30 +6,9 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { ROOT } from "@etcd-ts/harness";
 import { withLogCallers } from "../build/plugins.ts";
-import { brokenSteps, upwardImports } from "./architecture.ts";
+import { brokenSteps } from "./architecture.ts";
 import { violations as dependencyViolations } from "./dependencies.ts";
-import { violations as referenceViolations, sectionsOf } from "./references.ts";
-import { importsOf } from "./source-text.ts";
 import { patterns, violations as textViolations } from "./text.ts";
-
-test("the import scanner finds every form of import, and ignores comments and strings", () => {
-  const text = [
-    'import { a } from "./a.ts";',
-    'import type { b }\n  from "b";',
-    'export * from "c";',
-    'import "d";',
-    'const e = await import("e");',
-    '// import { x } from "x";',
-    'const names = ["from", "y", "import"];',
-  ].join("\n");
-  assert.deepEqual(importsOf(text), [
-    { specifier: "./a.ts", line: 1 },
-    { specifier: "b", line: 3 },
-    { specifier: "c", line: 4 },
-    { specifier: "d", line: 5 },
-    { specifier: "e", line: 6 },
-  ]);
-});
 
 test("the linter rejects clocks, promises, randomness and I/O in the core, and only there", (t) => {
   const lines = [
@@ -71,7 +50,7 @@ test("dependencies have no cycle, and the product does not depend on development
   assert.deepEqual(check({ a: ["b"], b: ["a"] }), ["a depends on itself", "b depends on itself"]);
 });
 
-test("the text check rejects machine paths, registries, download URLs and wide comments", () => {
+test("the text check rejects machine paths, registries and download URLs", () => {
   const rules = patterns("/srv/build/checkout");
   const found = (text: string, path = "README.md") =>
     textViolations(path, text, rules).map((line) => line.replace(/^[^:]+:(\d+:)? /, ""));
@@ -83,9 +62,6 @@ test("the text check rejects machine paths, registries, download URLs and wide c
   assert.deepEqual(found(`"resolved": ${'"https'}://example.com/a.tgz"`, "package-lock.json"), [
     "download addresses",
   ]);
-  const comment = ` * ${"x".repeat(97)}`;
-  assert.deepEqual(found(comment, "a.ts"), []);
-  assert.deepEqual(found(`${comment}x`, "a.ts"), ["a comment of more than 100 columns"]);
 });
 
 test("a broken reference in an ARCHITECTURE.md walk is reported", () => {
@@ -96,30 +72,6 @@ test("a broken reference in an ARCHITECTURE.md walk is reported", () => {
     "packages/a/src/a.ts: defines no lost",
     "packages/b/src/gone.ts: no such file",
   ]);
-});
-
-test("a directory of the server imports only from those below it", () => {
-  const table =
-    "The directories of `server`:\n\n| directory | contents |\n|---|---|\n| `rpc` | a |\n| `node`, `log` | b |\n\nEnd";
-  const found = (directory: string, other: string) =>
-    upwardImports(table, [
-      { path: `packages/server/src/${directory}/a.ts`, text: `import { b } from "../${other}/b.ts";` },
-    ]);
-  assert.deepEqual(found("rpc", "node"), []);
-  assert.deepEqual(found("node", "rpc"), ["packages/server/src/node/a.ts: rpc is not below node"]);
-  assert.deepEqual(found("node", "log"), ["packages/server/src/node/a.ts: log is not below node"]);
-  assert.deepEqual(found("new", "log"), ["the table of directories lacks new"]);
-});
-
-test("a reference to a specification must name an existing page and section", () => {
-  const sections = new Map([["disk-formats.md", sectionsOf("# Title\n## 2. Log\n### 2.4 Frames\n")]]);
-  const found = (text: string) => referenceViolations("a.ts", text, sections);
-  const page = (name: string) => `\`${name}.md\``;
-  assert.deepEqual(found(`// ${page("disk-formats")} 2, 2.4\n// and ${page("disk-formats")}\n * 2.4`), []);
-  assert.deepEqual(found(`(${page("disk-formats")} 2.4, 2.5)`), [
-    `a.ts: ${page("disk-formats")} 2.4, 2.5: the page has no section 2.5`,
-  ]);
-  assert.match(found(`${page("gone")} 1`)[0]!, /docs\/internals\/spec has no such page/);
 });
 
 test("the bundler replaces HERE by the file and line of a log call, except in comments", () => {

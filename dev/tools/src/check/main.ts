@@ -5,20 +5,18 @@
  *     lint          Biome: format, lint rules, import cycles; no clock, promise or I/O in the core
  *     unused        knip: unused files, exports and dependencies; undeclared imports
  *     dependencies  the direction of dependencies between packages
- *     text          no machine paths or registry addresses; the width of comments
- *     references    sections of docs/internals/spec that comments cite
+ *     text          no machine paths or registry addresses
  *     documents     links, anchors and paths in Markdown; every page is in docs/README.md;
  *                   Chinese pages have the commands of the English ones
  *     architecture  the files and functions that ARCHITECTURE.md names
  */
 import { spawnSync } from "node:child_process";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import { ROOT } from "@etcd-ts/harness";
 import { fail, readFlags } from "../command.ts";
-import { brokenSteps, upwardImports } from "./architecture.ts";
+import { brokenSteps } from "./architecture.ts";
 import * as dependencies from "./dependencies.ts";
 import * as documents from "./documents.ts";
-import * as references from "./references.ts";
 import { checkoutFiles } from "./source-text.ts";
 import * as texts from "./text.ts";
 
@@ -40,18 +38,8 @@ const CHECKS: Record<string, () => string[]> = {
     return dependencies.violations(new Map(graph));
   },
   text: () => files.flatMap(({ path, text }) => texts.violations(path, text, texts.patterns(ROOT))),
-  references() {
-    const pages = matching(/^docs\/internals\/spec\//);
-    const sections = new Map(pages.map(({ path, text }) => [basename(path), references.sectionsOf(text)]));
-    return [...pages, ...matching(/\.ts$|FORMAT\.md$/)].flatMap(({ path, text }) =>
-      references.violations(path, text, sections),
-    );
-  },
   documents: () => documents.violations(files),
-  architecture() {
-    const text = read("ARCHITECTURE.md")!;
-    return [...brokenSteps(text, read), ...upwardImports(text, matching(/\.ts$/))];
-  },
+  architecture: () => brokenSteps(read("ARCHITECTURE.md")!, read),
 };
 
 for (const name of positionals.length > 0 ? positionals : Object.keys(CHECKS)) {

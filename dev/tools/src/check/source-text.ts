@@ -1,6 +1,4 @@
-/**
- * The sources of the packages for the checks: paths, imports, and code without comments.
- */
+/** The files of the checkout for the checks, and code without comments. */
 import { execFileSync } from "node:child_process";
 import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -21,28 +19,6 @@ export function checkoutFiles(): Source[] {
     .split("\0")
     .filter((path) => statSync(join(ROOT, path), { throwIfNoEntry: false })?.isFile())
     .map((path) => ({ path, text: readFileSync(join(ROOT, path), "utf8") }));
-}
-
-/**
- * Tests, benchmarks, fuzz targets and generators of code or pages. They run in the checkout and are
- * not published.
- */
-export function isForDevelopment(path: string) {
-  return /\.(test|bench|fuzz)\.ts$|\/codegen\/|\/generate(-[^/]+)?\.ts$|\/testing(\/|\.ts$)/.test(path);
-}
-
-/**
- * The imports and re-exports of a source as {specifier, line}, including those of generated code.
- */
-export function importsOf(text: string) {
-  const found = [];
-  const pattern =
-    /(?:^\s*(?:import|export)\b[^"'`;=]*?\bfrom\s*|\bimport\s*\(\s*|^\s*import\s*)(["'])([^"'\n]+)\1/gm;
-  const code = blankComments(text);
-  for (const match of code.matchAll(pattern)) {
-    found.push({ specifier: match[2]!, line: lineOf(code, match.index + match[0].length) });
-  }
-  return found;
 }
 
 export function lineOf(text: string, index: number) {

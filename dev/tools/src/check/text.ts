@@ -11,18 +11,12 @@ export function patterns(root: string): [pattern: RegExp, description: string][]
   ];
 }
 
-/** A line that is only a comment, and too wide. */
-const WIDE_COMMENT = /^(?=.{101}) *(\/\/|\/?\*)/gm;
-
 /** Returns one line for each violation. */
 export function violations(path: string, text: string, rules: [pattern: RegExp, description: string][]) {
   if (path.endsWith("check/text.ts")) return [];
   const found = rules.flatMap(([pattern, what]) =>
     [...text.matchAll(pattern)].map((match) => `${path}:${lineOf(text, match.index)}: ${what}`),
   );
-  if (/\.(ts|mjs)$/.test(path) && !path.includes("/gen/"))
-    for (const { index } of text.matchAll(WIDE_COMMENT))
-      found.push(`${path}:${lineOf(text, index)}: a comment of more than 100 columns`);
   if (/(^|\/)package-lock\.json$/.test(path) && /"resolved":\s*"https?:/.test(text))
     found.push(`${path}: download addresses`);
   return found;

@@ -7,7 +7,6 @@
  *     --times                the CPU time of every process, and of each test above a second
  *     --watch                run again whenever a source file is saved
  *     --long                 all seeds, crash images and planted bugs instead of a sample
- *     --coverage             line coverage per package, and an HTML report in coverage/
  *     --jobs N               concurrent processes (default: the number of cores, at most 8)
  *     --timeout SECONDS      kill a file that reports nothing for this long (default: 600)
  *     --allow-skips PATTERN  fail on every skip whose reason does not match
@@ -22,7 +21,6 @@ import { dirname, join, relative } from "node:path";
 import { ROOT } from "@etcd-ts/harness";
 import { build, sources } from "../build/bundle.ts";
 import { fail, log, positiveNumber, readFlags } from "../command.ts";
-import { reportCoverage, startCoverage } from "./coverage.ts";
 import { chooseFiles, runFiles } from "./runner.ts";
 
 /** These files start first, so that no core is idle while one of them finishes. */
@@ -45,7 +43,6 @@ const { values, positionals: words } = readFlags({
     times: { type: "boolean", default: false },
     watch: { type: "boolean" },
     long: { type: "boolean" },
-    coverage: { type: "boolean" },
     jobs: { type: "string", default: String(Math.min(availableParallelism(), 8)) },
     timeout: { type: "string", default: "600" },
     "allow-skips": { type: "string", default: "" },
@@ -58,8 +55,7 @@ const options = {
   allowedSkips: new RegExp(values["allow-skips"]),
   ...(values.name !== undefined && { namePattern: new RegExp(values.name) }),
 };
-if (values.coverage && values.e2e) fail("--coverage measures only the tests of `npm test`");
-const needsRunner = args.find((word) => /^--(coverage|jobs|timeout|allow-skips)\b/.test(word));
+const needsRunner = args.find((word) => /^--(jobs|timeout|allow-skips)\b/.test(word));
 if (needsRunner && nodeOptions.length > 0) fail(`${needsRunner} cannot be combined with ${nodeOptions[0]}`);
 if (values.long) process.env.ETCD_TS_LONG = "1";
 
@@ -81,13 +77,10 @@ async function runOnce(): Promise<boolean> {
   // Unit tests run from source. Only those in tests/ use the programs and the library's bundle.
   if (files.some((path) => path.startsWith("tests/"))) await build(log);
   if (nodeOptions.length > 0) return files.every(runDirectly);
-  if (values.coverage) startCoverage();
-  const passed = await runFiles(
+  return runFiles(
     files.map((path) => join(ROOT, path)),
     options,
   );
-  if (values.coverage) reportCoverage();
-  return passed;
 }
 
 function runDirectly(file: string): boolean {
