@@ -47,13 +47,13 @@ export function plantInHost(
 }
 
 /** Returns undefined if no entry is partly applied. */
-function batchInsideEntry({ backend, core }: Member): CommitBatch | undefined {
+function batchInsideEntry({ backend, state }: Member): CommitBatch | undefined {
   const parts = backend as unknown as { entryIsOpen: boolean };
   if (!parts.entryIsOpen) return undefined;
   parts.entryIsOpen = false;
   const batch = backend.takeBatch();
   parts.entryIsOpen = true;
   // Otherwise an assertion notices a commit that the member has not requested.
-  if (batch !== undefined) (core.state.persistence as unknown as { batchesTaken: number }).batchesTaken++;
+  if (batch !== undefined) (state.persistence as unknown as { batchesTaken: number }).batchesTaken++;
   return batch;
 }

@@ -17,7 +17,7 @@ export function plantInMember(bug: PlantedBug | undefined, member: Member): void
   const { lessor, watches } = member;
   switch (bug) {
     case "snapshot-before-commit": {
-      const { state } = member.core;
+      const { state } = member;
       state.persistence.whenCommitted = (_index, then) => then();
       Object.defineProperty(state, "committed", { get: () => contentsOf(state), set: () => {} });
       const { begin } = state.snapshots;
@@ -175,7 +175,7 @@ function withoutRevision(operation: RequestOp): RequestOp {
 }
 
 /** The assertion would stop the member before a checker can show that it finds the bug too. */
-function omitCommitAssertion({ core: { state } }: Member): void {
+function omitCommitAssertion({ state }: Member): void {
   state.onCommitted = (report) => {
     state.backend.onCommitted(report);
     Reflect.set(state, "committed", Reflect.get(state, "committing"));

@@ -27,6 +27,7 @@ import {
   type SnapshotCommand,
   StateRestore,
   startMember,
+  TurnLoop,
 } from "@etcd-ts/server";
 import {
   type InlineStorage,
@@ -96,6 +97,7 @@ export interface IncarnationOptions {
 
 export class MemberIncarnation {
   readonly member: Member;
+  readonly loop: TurnLoop;
   /** Whether the index came from a checkpoint, so that the values are not in memory. */
   isCold = false;
   private readonly disk: FaultyDisk;
@@ -144,10 +146,11 @@ export class MemberIncarnation {
     );
     place.onBoot(this.member);
     const { heartbeatMs } = this.settings;
-    this.host = new MemberHost(this.member, { heartbeatMs, onPublished: () => {} });
+    this.loop = new TurnLoop(this.member);
+    this.host = new MemberHost(this.loop, { heartbeatMs, onPublished: () => {} });
     plantInHost(bug, this.host, this.member, this.clock);
     this.host.start(this.ports(log));
-    this.clock.every(INVARIANTS_INTERVAL_MS, () => this.member.core.invariants());
+    this.clock.every(INVARIANTS_INTERVAL_MS, () => this.member.invariants());
     this.defragmentLater();
     if (place === ALONE) this.scheduleStrayMessage();
   }

@@ -8,7 +8,7 @@
 import { assert, type Random } from "@etcd-ts/base";
 import type { Router } from "@etcd-ts/grpc";
 import type { Message } from "@etcd-ts/proto";
-import type { Member, MemberEvent } from "@etcd-ts/server";
+import type { Member, MemberEvent, TurnLoop } from "@etcd-ts/server";
 import type { CommittedRoot, PageStream } from "@etcd-ts/storage";
 import type { FaultyDisk } from "@etcd-ts/storage/testing";
 import { ALONE, MemberIncarnation, type MemberPlace } from "./member-incarnation.ts";
@@ -53,6 +53,10 @@ export class SimulatedMember {
   /** Undefined while it is down. */
   get member(): Member | undefined {
     return this.incarnation?.member;
+  }
+
+  get loop(): TurnLoop | undefined {
+    return this.incarnation?.loop;
   }
 
   boot(): void {

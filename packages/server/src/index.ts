@@ -26,7 +26,7 @@ export type {
   WhenCommitted,
 } from "./host/host-ports.ts";
 export { MemberHost, type MemberHostOptions } from "./host/member-host.ts";
-export { MemberHandle, type MemberView } from "./host/real-member-handle.ts";
+export { MemberHandle } from "./host/real-member-handle.ts";
 export type { AutoCompactionMode } from "./leader/auto-compaction.ts";
 export type { LeaseTimes, PeerCall, PeerRequest, PeerResponse } from "./leader/peer-calls.ts";
 export type { LeaseRecord } from "./lease/lease.ts";
@@ -51,8 +51,9 @@ export { type Effects, type MemberEvent, newEffects, type SnapshotToSend } from 
 export { Member } from "./node/member.ts";
 export type { MemberOptions } from "./node/member-options.ts";
 export type { RaftStart, RaftStatus } from "./node/raft-driver.ts";
-export type { ServedMember } from "./node/served-member.ts";
+export type { MemberView, ServedMember } from "./node/served-member.ts";
 export { contentsOf, type RestoredState, StateMachine } from "./node/state-machine.ts";
+export { TurnLoop } from "./node/turn-loop.ts";
 export { InternalProposal, type Proposal } from "./proposal/proposal.ts";
 export { BarrierRead, type Read, type ReadProgress } from "./read/read.ts";
 export { addMethods, type MethodRow, unary } from "./rpc/admission.ts";

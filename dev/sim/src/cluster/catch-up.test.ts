@@ -40,7 +40,7 @@ test("a backlog of heartbeats is not answered one by one", () => {
     if (type === MessageType.HeartbeatResp && from === follower.id) responses++;
   };
   const heartbeat = new Message(MessageType.Heartbeat, follower.id, leader.id);
-  heartbeat.term = leader.simulated.member!.core.raft.term;
+  heartbeat.term = leader.simulated.member!.raft.term;
   for (let i = 0; i < 40; i++) follower.simulated.receive(heartbeat);
   script.until(() => responses > 0, 0.1);
   script.pass(1);
@@ -67,7 +67,7 @@ test("a follower that learns of a commit from a heartbeat applies it at once, no
     script.pass(130);
     const { committedIndex } = member.status;
     script.invoke(leader, { kind: "put", key: "k", value: "v" });
-    script.until(() => member.core.raft.appendsInFlight > 0, 0.1);
+    script.until(() => member.raft.appendsInFlight > 0, 0.1);
     // The append that reports the commit is lost.
     cluster.network.cut(leader.id, follower.id);
     script.pass(20);

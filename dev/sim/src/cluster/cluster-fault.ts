@@ -24,8 +24,7 @@ interface RaftParts {
 }
 
 export function plantInClusterMember(bug: PlantedBug | undefined, name: string, member: Member): void {
-  const { core } = member;
-  const { node, appends } = core.raft as unknown as DriverParts;
+  const { node, appends } = member.raft as unknown as DriverParts;
   const { raft } = node;
   switch (bug) {
     case "votes-twice": {
@@ -51,14 +50,14 @@ export function plantInClusterMember(bug: PlantedBug | undefined, name: string, 
       return;
     case "entry-skipped": {
       if (name !== "m1") return;
-      const { onCommittedEntries } = core;
+      const { onCommittedEntries } = member;
       const skipped = ({ type, term, index, data }: Entry) =>
         new Entry(type, term, index, type === 0 && index % SKIPPED_EVERY === 0 ? undefined : data);
-      core.onCommittedEntries = (entries) => onCommittedEntries.call(core, entries.map(skipped));
+      member.onCommittedEntries = (entries) => onCommittedEntries.call(member, entries.map(skipped));
       return;
     }
     case "read-without-barrier":
-      Object.defineProperty(core.reads, "needsNoBarrier", { get: () => member.isLeader });
+      Object.defineProperty(member.reads, "needsNoBarrier", { get: () => member.isLeader });
       return;
     case "lease-extended-once":
     case "lease-extension-dropped": {
@@ -91,9 +90,9 @@ export function plantInClusterMember(bug: PlantedBug | undefined, name: string, 
       };
       plant();
       // A snapshot replaces the auth store. Without the bug there, the members would diverge first.
-      const { onDatabaseReceived } = core;
-      core.onDatabaseReceived = (received) => {
-        onDatabaseReceived.call(core, received);
+      const { onDatabaseReceived } = member;
+      member.onDatabaseReceived = (received) => {
+        onDatabaseReceived.call(member, received);
         plant();
       };
       return;
@@ -102,9 +101,9 @@ export function plantInClusterMember(bug: PlantedBug | undefined, name: string, 
       if (name === "m1") member.auth.addRole = () => undefined;
       return;
     case "auth-not-in-snapshot": {
-      const { onDatabaseReceived } = core;
-      core.onDatabaseReceived = (received) => {
-        onDatabaseReceived.call(core, received);
+      const { onDatabaseReceived } = member;
+      member.onDatabaseReceived = (received) => {
+        onDatabaseReceived.call(member, received);
         (member.auth as unknown as { isOn: boolean }).isOn = false;
       };
     }

@@ -29,11 +29,11 @@ export class ClusterObserver {
     this.acknowledgements.onSent(message);
   }
 
-  onBoot(name: string, { core }: Member): void {
-    const { onCommittedEntries } = core;
-    core.onCommittedEntries = (entries: readonly Entry[]) => {
+  onBoot(name: string, member: Member): void {
+    const { onCommittedEntries } = member;
+    member.onCommittedEntries = (entries: readonly Entry[]) => {
       this.commits.onCommitted(name, entries);
-      onCommittedEntries.call(core, entries);
+      onCommittedEntries.call(member, entries);
     };
   }
 

@@ -106,7 +106,7 @@ test("restarted followers do not campaign early while a voter is silent", () => 
   restartConnected(script, followers);
   script.pass(1.5 * HEARTBEAT_MS);
   for (const { simulated } of followers) {
-    const { raft } = simulated.member!.core;
+    const { raft } = simulated.member!;
     assert.deepEqual([raft.term, raft.isFollower], [term, true]);
   }
   script.pass(ELECTION_MS);
@@ -124,7 +124,7 @@ for (const [peers, afterMs, advances] of [
     script.pass(ELECTION_MS);
     leader.boot();
     script.until(() => leader.simulated.member !== undefined);
-    const advanceTo = t.mock.method(leader.simulated.member!.core.raft, "advanceTo");
+    const advanceTo = t.mock.method(leader.simulated.member!.raft, "advanceTo");
     script.pass(afterMs);
     for (const { id } of followers.slice(0, peers))
       leader.simulated.emit({ kind: "peer-active", member: id, isActive: true });
@@ -138,8 +138,8 @@ test("a member that has had a leader does not advance its election timer when a 
   restarted.kill();
   for (const { id } of followers) cluster.network.cut(id, restarted.id);
   restarted.boot();
-  script.until(() => restarted.simulated.member?.core.raft.leader === leader.id);
-  const { raft } = restarted.simulated.member!.core;
+  script.until(() => restarted.simulated.member?.raft.leader === leader.id);
+  const { raft } = restarted.simulated.member!;
   raft.forgetLeader();
   const advanceTo = t.mock.method(raft, "advanceTo");
   for (const { id } of [leader, other])
@@ -328,7 +328,7 @@ test("a rejected leader whose ticks come late stops renewing leases after 1.5 el
     script.pass(2 * HEARTBEAT_MS);
     leader.process.resume();
   }
-  assert.equal(leader.simulated.member!.core.leadership.isCertain, false);
+  assert.equal(leader.simulated.member!.leadership.isCertain, false);
 });
 
 test("pre-votes that cross do not split the vote", () => {

@@ -125,7 +125,7 @@ test("state replaced by the leader's snapshot does not stay in memory", async ()
   const script = new ScriptedCluster(4, LAGGING);
   const { network, members } = script.cluster;
   const follower = members.find((member) => member !== script.leader)!;
-  const state = () => follower.simulated.member!.core.state;
+  const state = () => follower.simulated.member!.state;
   const old = new WeakRef(state());
   const oldStore = new WeakRef(state().store);
   leaveBehind(script, follower);
@@ -143,19 +143,19 @@ test("18055: a follower handles a second snapshot while it installs the first", 
   const script = new ScriptedCluster(4, LAGGING);
   const { network, members } = script.cluster;
   const follower = members.find((member) => member !== script.leader)!;
-  const member = follower.simulated.member!;
+  const loop = follower.simulated.loop!;
   const held: MemberEvent[] = [];
-  const { step } = member;
-  member.step = (event, nowMs) => {
+  const { step } = loop;
+  loop.step = (event, nowMs) => {
     if (event.kind === "database-received") held.push(event);
-    else step.call(member, event, nowMs);
+    else step.call(loop, event, nowMs);
   };
   for (const snapshots of [1, 2]) {
     leaveBehind(script, follower);
     network.heal();
     script.until(() => held.length === snapshots);
   }
-  member.step = step;
+  loop.step = step;
   for (const event of held) follower.simulated.emit(event);
   assert.deepEqual(script.end(), []);
 });

@@ -23,7 +23,7 @@ function withUsedLease(leaseCheckpointIntervalMs: number | undefined): ScriptedC
 
 function nextLeader(script: ScriptedCluster, last: ClusterMember): Member {
   const next = () =>
-    script.cluster.running.find((one) => one !== last && one.simulated.member!.core.leadership.isReady);
+    script.cluster.running.find((one) => one !== last && one.simulated.member!.leadership.isReady);
   script.until(() => next() !== undefined);
   return next()!.simulated.member!;
 }
@@ -96,7 +96,7 @@ test("a lease's TTL is not reset when raft ignores a membership change", () => {
   const data = encodeConfChange(change);
   // The second one comes before the first one is applied, so an empty entry takes its place.
   const entries = [1, 2].map(() => new Entry(EntryType.ConfChange, 0, 0, data));
-  leader.simulated.dispatch(({ core }) => core.raft.propose(entries));
+  leader.simulated.dispatch(({ raft }) => raft.propose(entries));
   script.untilEqual();
   script.pass(100);
   const left = secondsLeft(leader.simulated.member!);

@@ -95,7 +95,7 @@ function play(kind: keyof typeof FAULTS, scene: Scene): readonly string[] {
   for (let atMs = 0; atMs < FAULT_MS; atMs += STEP_MS) {
     const follower = followers[random.below(followers.length)]!;
     if (atMs % (8 * STEP_MS) === 0) script.invoke(follower, { kind: "put", key: "k", value: `${atMs}` });
-    if (leader.simulated.member?.core.leadership.isCertain)
+    if (leader.simulated.member?.leadership.isCertain)
       for (const lease of leases) renew(lease, leader.simulated, scheduler);
     // The holder of the second lease also reaches the new leader once.
     if (atMs === movesAtMs) renew(leases[1], follower.simulated, scheduler);

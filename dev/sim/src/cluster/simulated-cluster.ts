@@ -300,7 +300,7 @@ export class ClusterMember {
 
   /** Starts an election as if the member had lost its leader. */
   campaign(): void {
-    this.simulated.dispatch((member) => member.core.raft.campaign());
+    this.simulated.dispatch((member) => member.raft.campaign());
   }
 
   /** Leaves so many bytes free. Infinity: the disk is large enough again. */

@@ -71,7 +71,7 @@ export class HostedMember {
       onPublished = resolve;
     });
     this.opened = opened;
-    this.host = new MemberHost(opened.member, { heartbeatMs: options.config.heartbeatInterval, onPublished });
+    this.host = new MemberHost(opened.loop, { heartbeatMs: options.config.heartbeatInterval, onPublished });
     events.host = this.host;
     this.network = networkOf(opened, this.host, options);
     this.host.start(portsOf(opened, this.host, this.network, options, () => this.warmValues()));

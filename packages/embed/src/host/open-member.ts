@@ -23,6 +23,7 @@ import {
   recoverDatabase,
   StateRestore,
   startMember,
+  TurnLoop,
 } from "@etcd-ts/server";
 import {
   type DataDirectory,
@@ -55,6 +56,7 @@ export interface MemberConfig extends MemberSettings, Omit<LogSettings, "wal"> {
 
 export interface OpenedMember {
   readonly member: Member;
+  readonly loop: TurnLoop;
   readonly memberId: bigint;
   readonly clusterId: bigint;
   readonly wal: Wal;
@@ -116,10 +118,12 @@ export async function openMember(
   if (ready === undefined && isRejected) removeCheckpoint(disk, directory.checkpoint);
   startLogger.restored(isNew, log, database.opened, restore.membership, restore.backend);
   const member = startMember(settings, log, recovery, restore.finish(ready));
-  if (isNew) member.applyFirst();
+  const loop = new TurnLoop(member);
+  if (isNew) loop.applyFirst();
   startLogger.memberCreated(member, log);
   return {
     member,
+    loop,
     memberId,
     clusterId,
     wal: log.wal,

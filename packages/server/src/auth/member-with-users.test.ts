@@ -277,7 +277,7 @@ test("a range that waited for a slow client is released when it has ended", () =
   assert.deepEqual(received, ["chunk"]);
   read.onDrain();
   lone.settle();
-  lone.member.stop();
+  lone.loop.stop();
   assert.deepEqual(received, ["chunk", "chunk", "end"]);
 });
 

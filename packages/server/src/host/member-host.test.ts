@@ -35,16 +35,17 @@ class Fixture {
   readonly committed: CommitBatch[] = [];
   /** Batches that the member has for the database, one after the other. */
   batches: CommitBatch[] = [];
-  private readonly member = new LoneMember().member;
+  private readonly loop = new LoneMember().loop;
+  private readonly member = this.loop.member;
   private soon: (() => void)[] = [];
 
   constructor() {
-    this.member.step = (event: MemberEvent) => {
+    this.loop.step = (event: MemberEvent) => {
       if (event.kind === "log-synced") this.reported.push(event.sequence);
       if (event.kind === "backend-committed") this.member.effects.commit = this.batches.shift();
     };
-    this.member.stop = () => undefined;
-    this.host = new MemberHost(this.member, { heartbeatMs: 100, onPublished: () => {} });
+    this.loop.stop = () => undefined;
+    this.host = new MemberHost(this.loop, { heartbeatMs: 100, onPublished: () => {} });
     const timer = { cancel: () => {} };
     const none = () => {};
     const ports: HostPorts = {

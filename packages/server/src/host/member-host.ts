@@ -21,6 +21,7 @@ import { addRecord, type LogAppend } from "../disk/log-records.ts";
 import type { MemberRecord } from "../membership/member-record.ts";
 import type { MemberEvent } from "../node/events.ts";
 import type { Member } from "../node/member.ts";
+import type { TurnLoop } from "../node/turn-loop.ts";
 import { withAppendsInOrder } from "./append-order.ts";
 import type { HostPorts, HostTimer } from "./host-ports.ts";
 
@@ -37,6 +38,7 @@ export interface MemberHostOptions {
 }
 
 export class MemberHost implements WalListener {
+  private readonly loop: TurnLoop;
   private readonly member: Member;
   private readonly options: MemberHostOptions;
   private ports!: HostPorts;
@@ -59,8 +61,9 @@ export class MemberHost implements WalListener {
   /** Callers that wait until everything that is applied is durable in the database. */
   private drainWaiters: (() => void)[] = [];
 
-  constructor(member: Member, options: MemberHostOptions) {
-    this.member = member;
+  constructor(loop: TurnLoop, options: MemberHostOptions) {
+    this.loop = loop;
+    this.member = loop.member;
     this.options = options;
   }
 
@@ -84,7 +87,7 @@ export class MemberHost implements WalListener {
     if (event.kind === "backend-committed") this.onCommitted(event.report.times);
     // Delivered after the hint, a dead leader's last message would make it the leader again.
     if (event.kind === "peer-refused") this.deliver();
-    this.member.step(event, this.ports.clock.nowMs());
+    this.loop.step(event, this.ports.clock.nowMs());
     this.execute();
     if (this.drainWaiters.length > 0) this.finishDrain();
   }
@@ -124,7 +127,7 @@ export class MemberHost implements WalListener {
     this.received = [];
     if (!this.isRunning) return;
     const nowMs = this.ports.clock.nowMs();
-    for (const message of messages) this.member.step({ kind: "message", message }, nowMs);
+    for (const message of messages) this.loop.step({ kind: "message", message }, nowMs);
   }
 
   onSynced(upTo: number): void {
@@ -257,7 +260,7 @@ export class MemberHost implements WalListener {
     this.state = "stopping";
     this.ticker?.cancel();
     this.waker?.cancel();
-    const lastCheckpoint = this.member.stop();
+    const lastCheckpoint = this.loop.stop();
     this.execute();
     const { log, checkpoints, database } = this.ports;
     let open = 3;

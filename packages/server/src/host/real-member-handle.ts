@@ -6,16 +6,9 @@
 
 import { EtcdError, type RaftBodies, type RaftField, type Status } from "@etcd-ts/proto";
 import type { Member } from "../node/member.ts";
-import type { ServedMember } from "../node/served-member.ts";
+import type { MemberView, ServedMember } from "../node/served-member.ts";
 import { InternalProposal } from "../proposal/proposal.ts";
 import { BarrierRead } from "../read/read.ts";
-
-type ForHost = "core" | "effects" | "step" | "applyFirst" | "stop";
-type ForReads = "read" | "resumeRead" | "atTurnEnd" | "jobs";
-type ForWrites = "propose" | "changeMembership" | "moveLeader" | "raiseNoSpace" | "forwarder";
-
-/** A member without its requests, which must go through a `MemberHandle`. */
-export type MemberView = Omit<Member, ForHost | ForReads | ForWrites>;
 
 /**
  * The promises reject with an `EtcdError`, for example after a timeout or when the member stops.

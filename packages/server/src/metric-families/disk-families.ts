@@ -2,7 +2,7 @@
 
 import { type Family, gauge, histogram } from "@etcd-ts/base";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
-import type { MemberStatus } from "../node/served-member.ts";
+import type { MemberStatus } from "../node/member.ts";
 
 export function diskFamilies(metrics: ServerMetrics, status: MemberStatus, openReaders: number): Family[] {
   return [

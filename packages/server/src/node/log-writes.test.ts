@@ -23,7 +23,7 @@ test("the commit index is written with the next entry or at the next tick, never
   const { effects } = lone.member;
   assert.deepEqual(writesOfPut(lone), [["entries"]]);
   assert.deepEqual(writesOfPut(lone), [["entries", "hard-state"]]);
-  lone.member.step({ kind: "tick" }, 1100);
+  lone.loop.step({ kind: "tick" }, 1100);
   assert.deepEqual(
     effects.appends.flatMap(({ records }) => records.map(({ kind }) => kind)),
     ["hard-state"],

@@ -12,7 +12,7 @@ const PUT = createPutRequest({ key: utf8Bytes("k"), value: utf8Bytes("v") });
 test("an entry that returns in encoded form completes its proposal", () => {
   const lone = new LoneMember();
   const completed = [1, 2, 3].map(() => lone.propose(RaftRequestField.put, PUT));
-  lone.member.step({ kind: "turn-end" }, 0);
+  lone.loop.step({ kind: "turn-end" }, 0);
   const [append] = lone.member.effects.appends;
   const entries = append!.records.flatMap((record) => (record.kind === "entries" ? record.entries : []));
   assert.equal(entries.length, 3);

@@ -50,7 +50,7 @@ for (const [what, fields] of Object.entries(MALFORMED)) {
     const lone = new LoneMember();
     const message = Object.assign(new Message(MessageType.App, lone.member.id, UNKNOWN_PEER), fields);
     const { term } = lone.member.status;
-    lone.member.step({ kind: "message", message }, 0);
+    lone.loop.step({ kind: "message", message }, 0);
     lone.pass(1000);
     assert.equal(lone.member.status.term, term);
     const put = createPutRequest({ key: utf8Bytes("a") });
@@ -70,7 +70,7 @@ test("a committed entry of an unsupported type is an error, not a failed asserti
     commit: index + 1,
     entries: [new Entry(EntryType.ConfChangeV2, term + 1, index + 1, undefined)],
   });
-  lone.member.step({ kind: "message", message }, 0);
+  lone.loop.step({ kind: "message", message }, 0);
   assert.throws(() => lone.settle(), UnsupportedEntryError);
 });
 
@@ -85,13 +85,13 @@ test("a leader's database at an older revision is an error, not a failed asserti
     term,
     snapshot: { data: undefined, metadata: { index, term, confState } },
   });
-  member.step({ kind: "message", message }, 0);
+  lone.loop.step({ kind: "message", message }, 0);
   lone.settle();
-  member.step({ kind: "snapshot-saved", index }, 0);
+  lone.loop.step({ kind: "snapshot-saved", index }, 0);
   lone.settle();
   const { opened } = InlineStorage.open(new FaultyDisk(), "/db", { sync: true })!;
   const received = { index, opened } as ReceivedDatabase;
-  assert.throws(() => member.step({ kind: "database-received", received }, 0), /histories differ/);
+  assert.throws(() => lone.loop.step({ kind: "database-received", received }, 0), /histories differ/);
 });
 
 test("a ReadIndex request or response needs an eight-byte context", () => {

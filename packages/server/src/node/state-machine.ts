@@ -394,7 +394,11 @@ export interface PinnedState {
 }
 
 /** What the database will contain when everything that is applied is committed. */
-export function contentsOf({ backend, store, membership }: StateParts): StateContents {
+export function contentsOf({
+  backend,
+  store,
+  membership,
+}: Pick<StateMachine, "backend" | "store" | "membership">): StateContents {
   return {
     index: backend.consistentIndex,
     term: backend.consistentTerm,
@@ -404,12 +408,6 @@ export function contentsOf({ backend, store, membership }: StateParts): StateCon
     removed: membership.removed(),
     version: membership.version,
   };
-}
-
-interface StateParts {
-  readonly backend: Backend;
-  readonly store: KeyValueStore;
-  readonly membership: Membership;
 }
 
 /** The form for a `.snap` file. */

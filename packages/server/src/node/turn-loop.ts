@@ -12,36 +12,35 @@
  * between entries, and contains the index of the last one.
  */
 
-import { currentActivity, unreachable, withActivity } from "@etcd-ts/base";
+import { unreachable } from "@etcd-ts/base";
 import type { LastCheckpoint } from "@etcd-ts/mvcc";
 import { ERRORS, type Message, MessageType } from "@etcd-ts/proto";
 import type { PageNode } from "@etcd-ts/storage";
 import type { MemberEvent } from "./events.ts";
-import type { MemberCore } from "./member-core.ts";
+import type { Member } from "./member.ts";
 
 /** As upstream, the election timer is advanced only this soon after a start. */
 const TICK_ADVANCE_MS = 5000;
 
 export class TurnLoop {
-  private readonly core: MemberCore;
-  private turnTasks: (() => void)[] = [];
+  readonly member: Member;
   /** For how much longer the election timer may be advanced. */
   private advanceLeftMs: number;
   /** The last leader that was logged and counted. `leader` is 0 if there was none. */
   private leaderSeen = { leader: 0n, term: 0 };
 
-  constructor(core: MemberCore) {
-    this.core = core;
-    this.advanceLeftMs = core.options.initialElectionTickAdvance === false ? 0 : TICK_ADVANCE_MS;
+  constructor(member: Member) {
+    this.member = member;
+    this.advanceLeftMs = member.options.initialElectionTickAdvance === false ? 0 : TICK_ADVANCE_MS;
   }
 
   // ---- events -----------------------------------------------------------------------------------
 
   step(event: MemberEvent, nowMs: number): void {
-    const { core } = this;
-    const { state, raft, jobs } = core;
-    core.nowMs = nowMs;
-    if (core.isStopped) return this.drain(event);
+    const { member } = this;
+    const { state, raft, jobs } = member;
+    member.nowMs = nowMs;
+    if (member.isStopped) return this.drain(event);
     switch (event.kind) {
       case "turn-end":
         return this.onTurnEnd();
@@ -52,7 +51,7 @@ export class TurnLoop {
       case "backend-committed":
         return this.after(() => state.onCommitted(event.report));
       case "moved":
-        return this.after(() => core.backend.onMoved(event.report));
+        return this.after(() => member.backend.onMoved(event.report));
       case "pages":
         return this.onPages(event.fetch, event.nodes);
       case "hashed":
@@ -78,27 +77,21 @@ export class TurnLoop {
       case "peer-refused":
         return this.onPeerRefused(event.member);
       case "peer-response":
-        return this.after(() => core.peerCalls.onResponse(event.job, event.response));
+        return this.after(() => member.peerCalls.onResponse(event.job, event.response));
       case "snapshot-sent":
-        core.transfers.onEnd(event.to);
+        member.transfers.onEnd(event.to);
         return this.after(() => raft.reportSnapshot(event.to, event.failed));
       case "database-received":
-        return this.after(() => core.onDatabaseReceived(event.received));
+        return this.after(() => member.onDatabaseReceived(event.received));
       default:
         return unreachable(event);
     }
   }
 
-  /** Runs `then` at the end of this turn, or of the next turn if this one is ending. */
-  atTurnEnd(then: () => void): void {
-    const activity = currentActivity();
-    this.turnTasks.push(() => withActivity(activity, then));
-  }
-
   private onTurnEnd(): void {
-    const { reads, writes, leaderDuties, forwarder, earlyElection, nowMs } = this.core;
+    const { reads, writes, leaderDuties, forwarder, earlyElection, nowMs } = this.member;
     earlyElection.maybeCampaign();
-    if (this.turnTasks.length > 0) this.runTurnTasks();
+    if (this.member.turnTasks.length > 0) this.runTurnTasks();
     reads.onTurn();
     leaderDuties.maintainLeases();
     forwarder.onTurn();
@@ -109,31 +102,31 @@ export class TurnLoop {
   }
 
   private runTurnTasks(): void {
-    const tasks = this.turnTasks;
-    this.turnTasks = [];
+    const tasks = this.member.turnTasks;
+    this.member.turnTasks = [];
     for (const run of tasks) run();
   }
 
   private onTick(): void {
-    const { core } = this;
-    const { nowMs, state, raft } = core;
-    core.leadership.onTick(nowMs);
-    core.forwarder.onTick(nowMs);
+    const { member } = this;
+    const { nowMs, state, raft } = member;
+    member.leadership.onTick(nowMs);
+    member.forwarder.onTick(nowMs);
     raft.tick();
-    this.advanceLeftMs -= core.options.heartbeatMs;
+    this.advanceLeftMs -= member.options.heartbeatMs;
     this.publish();
-    core.leaderDuties.onTick();
-    core.jobs.onTick(nowMs);
+    member.leaderDuties.onTick();
+    member.jobs.onTick(nowMs);
     state.layout.onTick(raft.durableAppend);
-    core.leaderTransfers.onTick(nowMs, raft.leader, raft.hasGivenUpTransfer);
+    member.leaderTransfers.onTick(nowMs, raft.leader, raft.hasGivenUpTransfer);
     this.expireRequests();
     state.logins.expire(nowMs);
-    core.leaderMonitor.onTick(nowMs, raft.leader !== 0n);
+    member.leaderMonitor.onTick(nowMs, raft.leader !== 0n);
     this.onTurnEnd();
   }
 
   private expireRequests(): void {
-    const { nowMs, requestTimeoutMs, writes, reads, metrics } = this.core;
+    const { nowMs, requestTimeoutMs, writes, reads, metrics } = this.member;
     const beforeMs = nowMs - requestTimeoutMs;
     writes.expire(beforeMs);
     const overdue = reads.takeOverdue(beforeMs);
@@ -145,7 +138,7 @@ export class TurnLoop {
   }
 
   private onMessage(message: Message): void {
-    const { earlyElection, initialElection, raft } = this.core;
+    const { earlyElection, initialElection, raft } = this.member;
     if (message.type === MessageType.PreVoteResp) return initialElection.onPreVoteResponse(message);
     if (message.type !== MessageType.PreVote) return raft.step(message);
     initialElection.onPreVote(message);
@@ -154,16 +147,16 @@ export class TurnLoop {
 
   /** A turn follows only if raft has more than messages, or something waits for a quorum. */
   private onHeartbeat(message: Message): void {
-    const { core } = this;
-    core.hasRaftOutput = false;
-    core.raft.step(message);
-    core.raft.pump();
-    if (core.hasRaftOutput || core.raft.leader !== this.leaderSeen.leader || core.forwarder.hasWaiting)
-      core.wake();
+    const { member } = this;
+    member.hasRaftOutput = false;
+    member.raft.step(message);
+    member.raft.pump();
+    if (member.hasRaftOutput || member.raft.leader !== this.leaderSeen.leader || member.forwarder.hasWaiting)
+      member.wake();
   }
 
   private onLogSynced(sequence: number): void {
-    const { raft, writes, leaderDuties, earlyElection } = this.core;
+    const { raft, writes, leaderDuties, earlyElection } = this.member;
     earlyElection.onSynced();
     raft.onSynced(sequence);
     leaderDuties.maintainLeases();
@@ -172,7 +165,7 @@ export class TurnLoop {
   }
 
   private onPages(fetch: number, nodes: readonly PageNode[]): void {
-    const { snapshotInstall, state, watches, reads } = this.core;
+    const { snapshotInstall, state, watches, reads } = this.member;
     if (!snapshotInstall.onPages(fetch, nodes)) state.onPages(fetch, nodes);
     watches.onPages();
     reads.onPages(fetch);
@@ -181,7 +174,7 @@ export class TurnLoop {
 
   private onSnapshotSaved(index: number): void {
     // failpoint: raftBeforeWALSaveSnaphot
-    const { raft, state } = this.core;
+    const { raft, state } = this.member;
     if (raft.onLeaderSnapshotSaved(index)) return this.pumpAndApply();
     const snapshot = state.snapshots.end(index);
     if (snapshot !== undefined) raft.recordSnapshot(snapshot);
@@ -189,19 +182,19 @@ export class TurnLoop {
     if (snapshot !== undefined) state.layout.onSnapshotRecorded(index, raft.lastAppend);
   }
 
-  private onPeerActive(member: bigint, isActive: boolean): void {
-    const { reachable, writes, nowMs, raft } = this.core;
-    reachable.onActivity(member, isActive, nowMs);
-    if (!isActive) writes.onConnectionLost(member);
+  private onPeerActive(peer: bigint, isActive: boolean): void {
+    const { reachable, writes, nowMs, raft } = this.member;
+    reachable.onActivity(peer, isActive, nowMs);
+    if (!isActive) writes.onConnectionLost(peer);
     this.advanceElectionTicks();
-    if (raft.leader === 0n) this.core.wake();
+    if (raft.leader === 0n) this.member.wake();
   }
 
-  private onPeerRefused(member: bigint): void {
-    const { options, earlyElection, writes, memberLogger } = this.core;
-    if (!options.earlyElection || !earlyElection.onRefused(member)) return;
-    memberLogger.leaderRefusesConnections(member);
-    writes.onLeaderGone(member);
+  private onPeerRefused(peer: bigint): void {
+    const { options, earlyElection, writes, memberLogger } = this.member;
+    if (!options.earlyElection || !earlyElection.onRefused(peer)) return;
+    memberLogger.leaderRefusesConnections(peer);
+    writes.onLeaderGone(peer);
     this.onTurnEnd();
   }
 
@@ -218,32 +211,32 @@ export class TurnLoop {
    * for election.
    */
   applyFirst(): void {
-    this.core.raft.pump();
+    this.member.raft.pump();
     this.apply();
   }
 
   /** Does everything that raft, the applier and the database can do now. */
   private pumpAndApply(): void {
-    const { core } = this;
-    const { snapshotInstall, watches } = core;
+    const { member } = this;
+    const { snapshotInstall, watches } = member;
     do {
-      core.raft.pump();
-      if (core.raft.leader === 0n) this.campaignAlone();
+      member.raft.pump();
+      if (member.raft.leader === 0n) this.campaignAlone();
     } while (this.apply());
-    if (core.raft.leader === 0n) core.initialElection.maybePoll();
+    if (member.raft.leader === 0n) member.initialElection.maybePoll();
     this.publish();
-    core.writes.sweep();
+    member.writes.sweep();
     const { isAwaited } = snapshotInstall;
-    if (!isAwaited) core.state.work();
-    if (watches.onTurn(core.nowMs)) core.wake();
-    if (!isAwaited) core.state.persist();
+    if (!isAwaited) member.state.work();
+    if (watches.onTurn(member.nowMs)) member.wake();
+    if (!isAwaited) member.state.persist();
     this.fetchPages();
-    if (this.turnTasks.length > 0 || core.writes.hasWork) core.wake();
-    snapshotInstall.closeFiles(core.backend);
-    core.effects.wakeAtMs = Math.min(
-      core.state.nextWakeMs(),
-      core.leaderDuties.nextWakeMs(),
-      core.earlyElection.dueAtMs,
+    if (this.member.turnTasks.length > 0 || member.writes.hasWork) member.wake();
+    snapshotInstall.closeFiles(member.backend);
+    member.effects.wakeAtMs = Math.min(
+      member.state.nextWakeMs(),
+      member.leaderDuties.nextWakeMs(),
+      member.earlyElection.dueAtMs,
       watches.nextWakeMs(),
     );
     this.noticeLeader();
@@ -251,7 +244,7 @@ export class TurnLoop {
 
   /** Applies a slice. Returns whether raft may have more entries because of it. */
   private apply(): boolean {
-    const { state, raft, snapshotInstall, transfers, reads, metrics } = this.core;
+    const { state, raft, snapshotInstall, transfers, reads, metrics } = this.member;
     if (snapshotInstall.isAwaited) return false;
     const before = state.appliedIndex;
     const progress = state.apply();
@@ -266,7 +259,7 @@ export class TurnLoop {
   }
 
   private fetchPages(): void {
-    const { state, watches, reads, backend, effects } = this.core;
+    const { state, watches, reads, backend, effects } = this.member;
     const isWaiting = state.waitsForPages || watches.waitsForPages || reads.waitsForPages;
     if (!isWaiting || effects.fetch !== undefined) return;
     const fetch = backend.takeMisses();
@@ -279,12 +272,12 @@ export class TurnLoop {
    * a new cluster must be decided by then too.
    */
   private publish(): void {
-    const { publication, raft, leaderDuties } = this.core;
+    const { publication, raft, leaderDuties } = this.member;
     if (publication.done) return;
     const proposal = publication.takeDue(raft.leader !== 0n);
     if (proposal === undefined) return;
     // failpoint: beforePublishing
-    this.core.propose(proposal);
+    this.member.propose(proposal);
     leaderDuties.watchVersions();
   }
 
@@ -292,7 +285,7 @@ export class TurnLoop {
 
   /** The only voter need not wait for a timeout: it campaigns as soon as its log is applied. */
   private campaignAlone(): void {
-    const { raft, state, isOnlyVoter } = this.core;
+    const { raft, state, isOnlyVoter } = this.member;
     if (!raft.isFollower || !isOnlyVoter) return;
     if (state.appliedIndex < raft.committedIndex) return;
     raft.campaign();
@@ -304,7 +297,7 @@ export class TurnLoop {
    * it shortens this wait, as upstream does.
    */
   private advanceElectionTicks(): void {
-    const { raft, reachable, electionMs, options, memberLogger, metrics } = this.core;
+    const { raft, reachable, electionMs, options, memberLogger, metrics } = this.member;
     if (this.advanceLeftMs <= 0 || reachable.count < 2 || raft.leader !== 0n || metrics.leaderChanges > 0)
       return;
     this.advanceLeftMs = 0;
@@ -314,7 +307,7 @@ export class TurnLoop {
   }
 
   private noticeLeader(): void {
-    const { raft, nowMs, memberLogger, metrics, reads, heartbeats, leaderTransfers } = this.core;
+    const { raft, nowMs, memberLogger, metrics, reads, heartbeats, leaderTransfers } = this.member;
     const { leader, term } = raft;
     if (leader === this.leaderSeen.leader) return;
     memberLogger.leaderChanged(this.leaderSeen, { leader, term });
@@ -338,26 +331,26 @@ export class TurnLoop {
    * last index checkpoint, if one is needed.
    */
   stop(): LastCheckpoint | undefined {
-    const { core } = this;
-    const { raft, effects } = core;
-    core.isStopped = true;
-    core.writes.failAll(ERRORS.stopped);
-    core.peerCalls.endAll();
-    core.forwarder.end(ERRORS.stopped);
-    core.reads.failAll(ERRORS.stopped);
+    const { member } = this;
+    const { raft, effects } = member;
+    member.isStopped = true;
+    member.writes.failAll(ERRORS.stopped);
+    member.peerCalls.endAll();
+    member.forwarder.end(ERRORS.stopped);
+    member.reads.failAll(ERRORS.stopped);
     raft.pump();
     raft.appendHardState();
     // The next start replaces this database with the leader's.
-    if (core.snapshotInstall.isAwaited) return undefined;
-    effects.commit ??= core.backend.takeBatch(true);
-    const checkpoint = core.state.checkpoints.atStop();
+    if (member.snapshotInstall.isAwaited) return undefined;
+    effects.commit ??= member.backend.takeBatch(true);
+    const checkpoint = member.state.checkpoints.atStop();
     // The last batch stays open then, and a checkpoint ahead of the database is useless.
-    return core.state.isInEntry ? undefined : checkpoint;
+    return member.state.isInEntry ? undefined : checkpoint;
   }
 
   /** Only one batch is written at a time. Each report leads to the next, until there is none. */
   private drain(event: MemberEvent): void {
-    const { backend, snapshotInstall, effects } = this.core;
+    const { backend, snapshotInstall, effects } = this.member;
     if (event.kind === "moved") backend.onMoved(event.report);
     if (event.kind !== "backend-committed") return;
     backend.onCommitted(event.report);

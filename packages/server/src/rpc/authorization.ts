@@ -26,7 +26,7 @@ import {
   rejectionOf,
 } from "../auth/permission-check.ts";
 import { type Need, requiredPermissions } from "../auth/required-permissions.ts";
-import type { AuthMember, ServedMember } from "../node/served-member.ts";
+import type { ServedMember } from "../node/served-member.ts";
 import { BarrierRead, type Read, type ReadProgress, type ReadTurn } from "../read/read.ts";
 import { reject, UnaryProposal } from "./unary.ts";
 
@@ -74,7 +74,7 @@ const BEARER = "Bearer ";
  */
 type Lookup = Identity | Status | { readonly after: number };
 
-function lookUp(member: AuthMember, call: CalledBy, sinceMs: number): Lookup {
+function lookUp(member: ServedMember, call: CalledBy, sinceMs: number): Lookup {
   const found = lookUpCaller(member, call, sinceMs);
   if (!("user" in found)) return found;
   call.caller = found.user;
@@ -84,14 +84,14 @@ function lookUp(member: AuthMember, call: CalledBy, sinceMs: number): Lookup {
 }
 
 /** Whether auth is off, or the caller has a token or certificate that this member knows already. */
-export function isAuthenticatedCall(member: AuthMember, peer: Peer, metadata: Metadata): boolean {
+export function isAuthenticatedCall(member: ServedMember, peer: Peer, metadata: Metadata): boolean {
   const found = lookUpCaller(member, { peer, metadata }, member.nowMs);
   return !member.auth.enabled || ("user" in found && isAuthenticated(found));
 }
 
 type Credentials = Pick<CalledBy, "peer" | "metadata">;
 
-function lookUpCaller(member: AuthMember, call: Credentials, sinceMs: number): Lookup {
+function lookUpCaller(member: ServedMember, call: Credentials, sinceMs: number): Lookup {
   if (!member.auth.enabled) return NOBODY;
   const { auth, logins, status, nowMs } = member;
   const token = tokenOf(call.metadata);
@@ -107,7 +107,7 @@ function lookUpCaller(member: AuthMember, call: Credentials, sinceMs: number): L
  * call ends before. `sinceMs`: when the call arrived.
  */
 export function identify(
-  member: AuthMember,
+  member: ServedMember,
   call: CalledBy,
   then: (identity: Identity) => void,
   onRejected: (status: Status) => void,
@@ -190,7 +190,7 @@ function tokenOf(metadata: Metadata): string | undefined {
  * Returns the user named by the certificate's CN, if the operator has enabled this. Calls from the
  * gateway, the gRPC proxy or a plaintext port have no certificate.
  */
-function certifiedIdentity({ auth, logins }: AuthMember, { peer, metadata }: Credentials): Identity {
+function certifiedIdentity({ auth, logins }: ServedMember, { peer, metadata }: Credentials): Identity {
   if (!logins.takesCertificates || metadata.has("grpcgateway-accept") || metadata.has(PROXIED_METADATA))
     return NOBODY;
   const certificate = peer.certificate();
@@ -244,7 +244,7 @@ export function afterReadBarrier(member: Pick<ServedMember, "read">, call: Call,
  * Whether auth is off. If there are other members, auth may have been turned on without this member
  * knowing it yet. It will know after the barrier.
  */
-function isOpenToAll({ auth, membership }: AuthMember): boolean {
+function isOpenToAll({ auth, membership }: ServedMember): boolean {
   return !auth.enabled && membership.cluster.isAlone;
 }
 
@@ -256,7 +256,7 @@ export type PermissionRule = (permissions: PermissionCheck, identity: Identity) 
  * Returns the read that the member runs, which checks the caller's permissions first. It does so
  * even if auth is off now: `read` may wait, and start again after auth was enabled.
  */
-export function readFor(member: AuthMember, call: CalledBy, read: Read, needed: PermissionRule): Read {
+export function readFor(member: ServedMember, call: CalledBy, read: Read, needed: PermissionRule): Read {
   const checked = new CheckedRead(member, call, read, needed);
   member.read(checked);
   return checked;
@@ -268,7 +268,7 @@ export function readFor(member: AuthMember, call: CalledBy, read: Read, needed: 
  */
 class CheckedRead implements Read {
   readonly linearizable: boolean;
-  private readonly member: AuthMember;
+  private readonly member: ServedMember;
   readonly call: CalledBy;
   private readonly read: Read;
   private readonly needed: PermissionRule;
@@ -276,7 +276,7 @@ class CheckedRead implements Read {
   /** As in {@link identify}, a read waits for one merge of its caller's permissions. */
   private merge: Generator<void> | "done" | undefined;
 
-  constructor(member: AuthMember, call: CalledBy, read: Read, needed: PermissionRule) {
+  constructor(member: ServedMember, call: CalledBy, read: Read, needed: PermissionRule) {
     this.linearizable = read.linearizable;
     this.member = member;
     this.call = call;
@@ -367,7 +367,7 @@ class CheckedRead implements Read {
 
 /** Calls `then` if the caller has the required permissions. Otherwise the call fails. */
 export function authorize(
-  member: AuthMember,
+  member: ServedMember,
   call: CalledBy & { fail(code: number, text: string): void },
   need: Need,
   then: (identity: Identity) => void,
@@ -389,7 +389,7 @@ export function authorize(
  * The same for a change that only an administrator may make. It passes the read barrier first, so
  * that a member that lags cannot be used by somebody who is no administrator any more.
  */
-export function authorizeChange(member: AuthMember, call: Call, then: () => void): void {
+export function authorizeChange(member: ServedMember, call: Call, then: () => void): void {
   if (!member.auth.enabled) then();
   else afterReadBarrier(member, call, () => authorize(member, call, "admin", then));
 }
@@ -400,7 +400,7 @@ export function authorizeChange(member: AuthMember, call: Call, then: () => void
  * they begin with.
  */
 export function whenPermissionsAreCurrent(
-  member: AuthMember,
+  member: ServedMember,
   call: CalledBy,
   then: () => void,
   onRejected: (status: Status) => void,

@@ -6,8 +6,9 @@ import { decodeSnapshotResponse, ERRORS, type SnapshotResponse } from "@etcd-ts/
 import type { SnapshotConsumer, SnapshotJob, StorageJobs } from "../disk/storage-jobs.ts";
 import { MemberLogger } from "../log/member-logger.ts";
 import { ServerMetrics } from "../metrics/server-metrics.ts";
+import type { ServedMember } from "../node/served-member.ts";
 import { callerWith } from "../testing/caller.ts";
-import { type SnapshotMember, SnapshotStream } from "./snapshot-stream.ts";
+import { SnapshotStream } from "./snapshot-stream.ts";
 
 const BLOB_BYTES = 32 * 1024;
 
@@ -64,7 +65,7 @@ class Fixture {
       metrics: new ServerMetrics(),
       nowMs: 0,
     };
-    this.stream = new SnapshotStream(call as unknown as StreamCall, member as unknown as SnapshotMember);
+    this.stream = new SnapshotStream(call as unknown as StreamCall, member as unknown as ServedMember);
   }
 }
 

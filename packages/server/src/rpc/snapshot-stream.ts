@@ -12,10 +12,8 @@ import {
 } from "@etcd-ts/proto";
 import type { SnapshotChunk } from "@etcd-ts/storage";
 import { rejectionOf } from "../auth/permission-check.ts";
-import type { SnapshotConsumer, SnapshotJob, StorageJobs } from "../disk/storage-jobs.ts";
-import type { MemberLogger } from "../log/member-logger.ts";
-import type { ServerMetrics } from "../metrics/server-metrics.ts";
-import type { AuthMember } from "../node/served-member.ts";
+import type { SnapshotConsumer, SnapshotJob } from "../disk/storage-jobs.ts";
+import type { ServedMember } from "../node/served-member.ts";
 import { identify } from "./authorization.ts";
 
 /** Permanent: clients of upstream see this size. */
@@ -23,16 +21,9 @@ const BLOB_BYTES = 32 * 1024;
 /** How much is read from the disk at a time. */
 const CHUNK_BYTES = 8 * BLOB_BYTES;
 
-export interface SnapshotMember extends AuthMember {
-  readonly jobs: StorageJobs;
-  readonly metrics: ServerMetrics;
-  readonly status: AuthMember["status"] & { readonly storageVersion: string };
-  readonly memberLogger: MemberLogger;
-}
-
 export class SnapshotStream implements SnapshotConsumer, ServerStreamListener {
   private readonly call: StreamCall;
-  private readonly member: SnapshotMember;
+  private readonly member: ServedMember;
   private job: SnapshotJob | undefined;
   private version = "";
   private begunAtMs = 0;
@@ -42,7 +33,7 @@ export class SnapshotStream implements SnapshotConsumer, ServerStreamListener {
   /** Whether the queue was full after the last chunk. */
   private isSuspended = false;
 
-  constructor(call: StreamCall, member: SnapshotMember) {
+  constructor(call: StreamCall, member: ServedMember) {
     this.call = call;
     this.member = member;
     call.highWaterBytes = CHUNK_BYTES;

@@ -15,6 +15,7 @@ import {
 import { dataDirectory, InlineStorage, LOG_START, prepareDataDirectory } from "@etcd-ts/storage";
 import { FaultyDisk } from "@etcd-ts/storage/testing";
 import type { Member } from "../node/member.ts";
+import { TurnLoop } from "../node/turn-loop.ts";
 import { InternalProposal } from "../proposal/proposal.ts";
 import type { ClientMemory } from "../read/read-admission.ts";
 import { bootstrapCluster } from "../start/bootstrap.ts";
@@ -42,6 +43,7 @@ export interface LoneMemberOptions {
 
 export class LoneMember {
   readonly member: Member;
+  readonly loop: TurnLoop;
   /** While true, the log's disk does not respond. */
   isStalled = false;
   private readonly storage: InlineStorage;
@@ -61,6 +63,7 @@ export class LoneMember {
     const log = { metadata, hardState, entries: [...entries], snapshot: LOG_START };
     const recovery = { membership: undefined, snapshotIndex: 0 };
     this.member = startMember(settings, log, recovery, restore.finish());
+    this.loop = new TurnLoop(this.member);
     while (!this.member.isPublished) this.pass(HEARTBEAT_MS);
   }
 
@@ -68,7 +71,7 @@ export class LoneMember {
   pass(ms: number): void {
     for (const end = this.nowMs + ms; this.nowMs < end; this.settle()) {
       this.nowMs = Math.min(end, this.nowMs + HEARTBEAT_MS);
-      this.member.step({ kind: "tick" }, this.nowMs);
+      this.loop.step({ kind: "tick" }, this.nowMs);
     }
   }
 
@@ -82,7 +85,7 @@ export class LoneMember {
   turn(): void {
     this.execute();
     this.member.effects.again = false;
-    this.member.step({ kind: "turn-end" }, this.nowMs);
+    this.loop.step({ kind: "turn-end" }, this.nowMs);
   }
 
   /** Proposes a request. The returned object shows the outcome once it is known. */
@@ -104,19 +107,19 @@ export class LoneMember {
   private execute(): void {
     const { effects } = this.member;
     for (const { sequence } of this.isStalled ? [] : effects.appends.splice(0)) {
-      this.member.step({ kind: "log-synced", sequence }, this.nowMs);
+      this.loop.step({ kind: "log-synced", sequence }, this.nowMs);
     }
     const { commit, fetch } = effects;
     effects.commit = undefined;
     effects.fetch = undefined;
     if (fetch !== undefined) {
       const nodes = this.storage.read(fetch);
-      this.member.step({ kind: "pages", fetch: fetch.id, nodes }, this.nowMs);
+      this.loop.step({ kind: "pages", fetch: fetch.id, nodes }, this.nowMs);
     }
     if (commit === undefined) return;
     const report = this.storage.commit(commit);
     this.storage.work();
-    this.member.step({ kind: "backend-committed", report }, this.nowMs);
+    this.loop.step({ kind: "backend-committed", report }, this.nowMs);
   }
 }
 
