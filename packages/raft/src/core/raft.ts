@@ -315,6 +315,7 @@ export class Raft {
    * uncommitted payload.
    */
   appendEntries(entries: readonly Entry[]): RaftError | undefined {
+    assert(this.state === "StateLeader", "raft: only a leader creates entries");
     const bytes = payloadSizeOf(entries);
     const total = this.uncommittedBytes + bytes;
     // One proposal always passes, however large. An empty entry is never rejected: a new leader
@@ -341,6 +342,7 @@ export class Raft {
 
   /** Moves the commit index to what a quorum has. Returns false if it did not move. */
   maybeCommit(): boolean {
+    assert(this.state === "StateLeader", "raft: only a leader commits by counting");
     const index = this.tracker.committedIndex();
     if (index <= this.log.committed || !this.mayCommit(index)) return false;
     this.log.commitTo(index);
@@ -551,6 +553,10 @@ export class Raft {
   }
 
   private onVoteResponse(response: Message): void {
+    assert(
+      this.state === "StateCandidate" || this.state === "StatePreCandidate",
+      "raft: only a candidate counts votes",
+    );
     const type = describeMessageType(response.type);
     const from = `from ${response.from.toString(16)} at term ${this.term}`;
     this.logger.info(`${this.name} received ${type}${response.reject ? " rejection" : ""} ${from}`);
@@ -688,6 +694,7 @@ export class Raft {
   // it speaks of.
 
   private onAppend(message: Message): void {
+    assert(this.state === "StateFollower", "raft: only a follower accepts another member's entries");
     const { log } = this;
     const { index, logTerm, from } = message;
     if (index < log.committed) {
@@ -727,6 +734,7 @@ export class Raft {
   }
 
   private onHeartbeat(message: Message): void {
+    assert(this.state === "StateFollower", "raft: only a follower accepts another member's commit index");
     this.log.commitTo(message.commit);
     const response = new Message(MessageType.HeartbeatResp, message.from);
     response.context = message.context;
@@ -1058,6 +1066,7 @@ export class Raft {
    * `ifEmpty` is false.
    */
   private maybeSendAppend(progress: Progress, ifEmpty: boolean): boolean {
+    assert(this.state === "StateLeader", "raft: only a leader replicates");
     if (progress.isPaused()) return false;
     const { log } = this;
     const previous = progress.next - 1;
@@ -1127,6 +1136,7 @@ export class Raft {
   }
 
   private broadcastHeartbeat(): void {
+    assert(this.state === "StateLeader", "raft: only a leader sends heartbeats");
     const context = this.reads.heartbeatContext();
     for (const progress of this.tracker.ordered) {
       if (progress.id !== this.id) this.sendHeartbeat(progress, context);
@@ -1166,6 +1176,8 @@ export class Raft {
   }
 
   private startRead(request: Message): void {
+    assert(this.state === "StateLeader", "raft: only a leader confirms reads");
+    assert(this.hasCommittedInTerm(), "raft: a read index needs a commit in the current term");
     if (this.config.readOnly === "lease-based" || this.decidesAlone()) {
       this.respondToRead(request, this.log.committed);
       return;

@@ -3,7 +3,7 @@
  * version, and compacts automatically.
  */
 
-import type { Logger } from "@etcd-ts/base";
+import { assert, type Logger } from "@etcd-ts/base";
 import type { Lessor } from "../lease/lessor.ts";
 import type { MemberLogger } from "../log/member-logger.ts";
 import type { Membership } from "../membership/membership.ts";
@@ -75,7 +75,9 @@ export class LeaderDuties {
 
   /** Called when this member has applied the first entry of its term as the leader. */
   onElected(): void {
-    const { state, nowMs } = this.context;
+    const { raft, state, nowMs } = this.context;
+    // A second primary lessor would revoke leases that the leader has renewed.
+    assert(raft.isLeader, "only the leader's lessor is promoted");
     this.versions.restart();
     // An old leader may renew leases for up to two election timeouts without a quorum. An ordinary
     // election begins after the first, but an early one at once, also on another member's hint.
@@ -105,7 +107,7 @@ export class LeaderDuties {
     if (state.lessor.count > 0 && this.mayRevokeLeases) this.leases.onTurn(nowMs);
   }
 
-  /** When it needs the next turn. Infinity if only an event can make work due. */
+  /** Returns when the next turn is needed, or Infinity if only an event can make work due. */
   nextWakeMs(): number {
     const { lessor } = this.context.state;
     if (lessor.isPromoting) return this.context.nowMs;

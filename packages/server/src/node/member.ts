@@ -36,8 +36,7 @@ import type { Logins } from "../auth/logins.ts";
 import type { SnapshotRecord } from "../disk/log-records.ts";
 import { StorageJobs } from "../disk/storage-jobs.ts";
 import { ContentionDetector } from "../leader/contention-detector.ts";
-import { EarlyElection } from "../leader/early-election.ts";
-import { InitialElection } from "../leader/initial-election.ts";
+import { ElectionPolicy } from "../leader/election-policy.ts";
 import { LeaderDuties } from "../leader/leader-duties.ts";
 import { LeaderForwarder } from "../leader/leader-forwarder.ts";
 import { LeaderMonitor } from "../leader/leader-monitor.ts";
@@ -115,7 +114,7 @@ export class Member implements RaftSink, StateContext {
   /** The callbacks of {@link atTurnEnd}, which the turn loop takes and runs. */
   turnTasks: (() => void)[] = [];
 
-  /** Replaced when the leader has sent a database. Read it again at each use. */
+  /** A database from the leader replaces the state machine, so read it again at each use. */
   state: StateMachine;
   readonly snapshotInstall = new SnapshotInstall(this.effects.commands);
   readonly raft: RaftDriver;
@@ -130,8 +129,7 @@ export class Member implements RaftSink, StateContext {
   readonly transfers: SnapshotTransfers;
   readonly publication: Publication;
   readonly heartbeats: ContentionDetector;
-  readonly earlyElection: EarlyElection;
-  readonly initialElection: InitialElection;
+  readonly elections: ElectionPolicy;
   readonly leadership: Leadership;
   /** Runs work that only the leader can do. */
   readonly forwarder: LeaderForwarder;
@@ -174,8 +172,7 @@ export class Member implements RaftSink, StateContext {
       this.metrics.heartbeatSendFailures++;
       this.memberLogger.heartbeatLate(to, heartbeatMs, exceededMs);
     });
-    this.earlyElection = new EarlyElection(this);
-    this.initialElection = new InitialElection(this);
+    this.elections = new ElectionPolicy(this);
     this.leadership = new Leadership(this, heartbeatMs);
     this.forwarder = new LeaderForwarder(this, this.requestTimeoutMs);
     this.leaderDuties = new LeaderDuties(this, {
@@ -288,7 +285,7 @@ export class Member implements RaftSink, StateContext {
     this.peerCalls.callPeer(to, request, then);
   }
 
-  /** There is work for another turn, which no event will follow. */
+  /** Requests another turn, for work that no event will announce. */
   wake(): void {
     this.effects.again = true;
   }
@@ -424,7 +421,8 @@ export class Member implements RaftSink, StateContext {
   // ---- what raft reports ------------------------------------------------------------------------
 
   onCommittedEntries(entries: readonly Entry[]): void {
-    if (!this.snapshotInstall.keep(entries)) this.state.push(entries);
+    if (this.snapshotInstall.isAwaited) this.snapshotInstall.keep(entries);
+    else this.state.push(entries);
     this.hasRaftOutput = true;
   }
 
@@ -462,6 +460,8 @@ export class Member implements RaftSink, StateContext {
     if (entries === undefined) return;
     const { state: old } = this;
     const { index } = received;
+    // `onSnapshotStored` has checked this, and no entry is applied while a database is awaited.
+    assert(index > old.appliedIndex, "a received database is ahead of the state machine that it replaces");
     const restored = this.restore(received, old.backend.fetchIds);
     const [revision, ownRevision] = [restored.store.currentRevision, old.store.currentRevision];
     if (revision < ownRevision)

@@ -34,14 +34,10 @@ export class SnapshotInstall {
     this.commands.push({ kind: "receive-database", index, hashSeed });
   }
 
-  /**
-   * Keeps committed entries for later. Returns false if no database is awaited, so that they can be
-   * applied.
-   */
-  keep(entries: readonly Entry[]): boolean {
-    if (this.awaited === undefined) return false;
+  /** Keeps committed entries until the database that precedes them has arrived. */
+  keep(entries: readonly Entry[]): void {
+    assert(this.awaited !== undefined, "entries are kept only while a database is awaited");
     for (const entry of entries) this.awaited.entries.push(entry);
-    return true;
   }
 
   /**

@@ -46,7 +46,7 @@ import type { Effects } from "./events.ts";
 import type { MemberOptions } from "./member-options.ts";
 
 /**
- * How much one step applies before other work gets a turn, in entries plus records written: the
+ * How much one step applies before other work can run, in entries plus records written: the
  * lowest and the highest limit.
  */
 const APPLY_SLICE_MIN = 64;
@@ -362,6 +362,7 @@ export class StateMachine implements ApplierContext {
    * contains everything that this one had, and is durable.
    */
   retire(): readonly (() => void)[] {
+    assert(!this.isRetired, "a state machine is replaced once");
     this.isRetired = true;
     this.checkpoints.retire();
     this.lessor.demote();

@@ -14,24 +14,18 @@
 
 import { unreachable } from "@etcd-ts/base";
 import type { LastCheckpoint } from "@etcd-ts/mvcc";
-import { ERRORS, type Message, MessageType } from "@etcd-ts/proto";
+import { ERRORS, type Message } from "@etcd-ts/proto";
 import type { PageNode } from "@etcd-ts/storage";
 import type { MemberEvent } from "./events.ts";
 import type { Member } from "./member.ts";
 
-/** As upstream, the election timer is advanced only this soon after a start. */
-const TICK_ADVANCE_MS = 5000;
-
 export class TurnLoop {
   readonly member: Member;
-  /** For how much longer the election timer may be advanced. */
-  private advanceLeftMs: number;
   /** The last leader that was logged and counted. `leader` is 0 if there was none. */
   private leaderSeen = { leader: 0n, term: 0 };
 
   constructor(member: Member) {
     this.member = member;
-    this.advanceLeftMs = member.options.initialElectionTickAdvance === false ? 0 : TICK_ADVANCE_MS;
   }
 
   // ---- events -----------------------------------------------------------------------------------
@@ -67,7 +61,7 @@ export class TurnLoop {
       case "checkpoint-ended":
         return this.after(() => state.checkpoints.onEnd(nowMs));
       case "message":
-        return this.onMessage(event.message);
+        return member.elections.step(event.message);
       case "heartbeat":
         return this.onHeartbeat(event.message);
       case "unreachable":
@@ -88,13 +82,20 @@ export class TurnLoop {
     }
   }
 
+  /**
+   * Everything that can produce a proposal or a read runs first. Raft then gets all of them at once,
+   * so that the turn costs one append and one ReadIndex request.
+   */
   private onTurnEnd(): void {
-    const { reads, writes, leaderDuties, forwarder, earlyElection, nowMs } = this.member;
-    earlyElection.maybeCampaign();
+    const { elections, reads, writes, leaderDuties, forwarder, nowMs } = this.member;
+    elections.onTurn();
+    // Services continue, long reads get a new budget, expired leases are revoked, and waiting tasks
+    // run here or go to the leader.
     if (this.member.turnTasks.length > 0) this.runTurnTasks();
     reads.onTurn();
     leaderDuties.maintainLeases();
     forwarder.onTurn();
+    // Raft only queues what it gets here. The pump makes appends and messages of it.
     writes.propose();
     writes.proposeChange();
     reads.requestReadIndex(nowMs);
@@ -107,13 +108,16 @@ export class TurnLoop {
     for (const run of tasks) run();
   }
 
+  /** Advances all timers, and then ends a turn, which sends what they have produced. */
   private onTick(): void {
     const { member } = this;
     const { nowMs, state, raft } = member;
+    // A stall of the process is recorded first, so that nothing below trusts an old leadership.
     member.leadership.onTick(nowMs);
     member.forwarder.onTick(nowMs);
     raft.tick();
-    this.advanceLeftMs -= member.options.heartbeatMs;
+    // The tick can depose this leader or end its transfer, and the parts below must see that.
+    member.elections.onTick();
     this.publish();
     member.leaderDuties.onTick();
     member.jobs.onTick(nowMs);
@@ -137,14 +141,6 @@ export class TurnLoop {
     for (const read of overdue) read.fail(ERRORS.timeout);
   }
 
-  private onMessage(message: Message): void {
-    const { earlyElection, initialElection, raft } = this.member;
-    if (message.type === MessageType.PreVoteResp) return initialElection.onPreVoteResponse(message);
-    if (message.type !== MessageType.PreVote) return raft.step(message);
-    initialElection.onPreVote(message);
-    earlyElection.onPreVote(message);
-  }
-
   /** A turn follows only if raft has more than messages, or something waits for a quorum. */
   private onHeartbeat(message: Message): void {
     const { member } = this;
@@ -156,9 +152,11 @@ export class TurnLoop {
   }
 
   private onLogSynced(sequence: number): void {
-    const { raft, writes, leaderDuties, earlyElection } = this.member;
-    earlyElection.onSynced();
+    const { raft, writes, leaderDuties, elections } = this.member;
+    // The policy must still see the appends in flight that have delayed its slot.
+    elections.onSynced();
     raft.onSynced(sequence);
+    // Revocations and writes that have waited for the WAL go into the next append at once.
     leaderDuties.maintainLeases();
     writes.propose();
     this.pumpAndApply();
@@ -166,7 +164,9 @@ export class TurnLoop {
 
   private onPages(fetch: number, nodes: readonly PageNode[]): void {
     const { snapshotInstall, state, watches, reads } = this.member;
-    if (!snapshotInstall.onPages(fetch, nodes)) state.onPages(fetch, nodes);
+    const isForReplacedDatabase = snapshotInstall.onPages(fetch, nodes);
+    if (!isForReplacedDatabase) state.onPages(fetch, nodes);
+    // The pages are in the cache now, so the readers that missed them can try again.
     watches.onPages();
     reads.onPages(fetch);
     this.pumpAndApply();
@@ -175,7 +175,8 @@ export class TurnLoop {
   private onSnapshotSaved(index: number): void {
     // failpoint: raftBeforeWALSaveSnaphot
     const { raft, state } = this.member;
-    if (raft.onLeaderSnapshotSaved(index)) return this.pumpAndApply();
+    const isFromLeader = raft.onLeaderSnapshotSaved(index);
+    if (isFromLeader) return this.pumpAndApply();
     const snapshot = state.snapshots.end(index);
     if (snapshot !== undefined) raft.recordSnapshot(snapshot);
     this.pumpAndApply();
@@ -183,24 +184,24 @@ export class TurnLoop {
   }
 
   private onPeerActive(peer: bigint, isActive: boolean): void {
-    const { reachable, writes, nowMs, raft } = this.member;
+    const { reachable, writes, elections, nowMs, raft } = this.member;
     reachable.onActivity(peer, isActive, nowMs);
     if (!isActive) writes.onConnectionLost(peer);
-    this.advanceElectionTicks();
+    elections.maybeAdvanceTicks();
     if (raft.leader === 0n) this.member.wake();
   }
 
   private onPeerRefused(peer: bigint): void {
-    const { options, earlyElection, writes, memberLogger } = this.member;
-    if (!options.earlyElection || !earlyElection.onRefused(peer)) return;
-    memberLogger.leaderRefusesConnections(peer);
+    const { elections, writes } = this.member;
+    const wasLeader = elections.onRefused(peer);
+    if (!wasLeader) return;
     writes.onLeaderGone(peer);
     this.onTurnEnd();
   }
 
   /** Handles the result of a storage command, and runs the work that it unblocks. */
-  private after(response: () => void): void {
-    response();
+  private after(handle: () => void): void {
+    handle();
     this.pumpAndApply();
   }
 
@@ -215,30 +216,50 @@ export class TurnLoop {
     this.apply();
   }
 
-  /** Does everything that raft, the applier and the database can do now. */
+  /**
+   * Does everything that raft, the applier and the database can do now. Each stage works on the
+   * results of those before it.
+   */
   private pumpAndApply(): void {
     const { member } = this;
-    const { snapshotInstall, watches } = member;
+    const { raft, elections, writes, snapshotInstall, watches } = member;
+
+    // 1. Raft passes on committed entries, and may have more once those are applied.
+    let mayHaveMore: boolean;
     do {
-      member.raft.pump();
-      if (member.raft.leader === 0n) this.campaignAlone();
-    } while (this.apply());
-    if (member.raft.leader === 0n) member.initialElection.maybePoll();
+      raft.pump();
+      elections.maybeCampaignAlone();
+      mayHaveMore = this.apply();
+    } while (mayHaveMore);
+
+    // 2. The poll needs the applied membership, and the publication a leader. The sweep forgets the
+    // writes that were just applied, which makes room for queued ones.
+    elections.maybePoll();
     this.publish();
-    member.writes.sweep();
+    writes.sweep();
+
+    // 3. Compaction and watches run a slice. The batch closes afterwards, so that it includes what
+    // the compaction has removed. A database that is about to be replaced is only read.
     const { isAwaited } = snapshotInstall;
     if (!isAwaited) member.state.work();
-    if (watches.onTurn(member.nowMs)) member.wake();
+    const hasWatchWork = watches.onTurn(member.nowMs);
+    if (hasWatchWork) member.wake();
     if (!isAwaited) member.state.persist();
+
+    // 4. All readers have run, so one fetch covers the pages that any of them missed. Only now is it
+    // known what is left for another turn, which files are unused, and when more work is due.
     this.fetchPages();
-    if (this.member.turnTasks.length > 0 || member.writes.hasWork) member.wake();
+    if (member.turnTasks.length > 0 || writes.hasWork) member.wake();
     snapshotInstall.closeFiles(member.backend);
     member.effects.wakeAtMs = Math.min(
       member.state.nextWakeMs(),
       member.leaderDuties.nextWakeMs(),
-      member.earlyElection.dueAtMs,
+      elections.nextWakeMs(),
       watches.nextWakeMs(),
     );
+
+    // 5. A change of leader fails the unconfirmed reads. It is noticed last, so that the read states
+    // of stage 1 have confirmed all that they can.
     this.noticeLeader();
   }
 
@@ -250,6 +271,7 @@ export class TurnLoop {
     const progress = state.apply();
     const { appliedIndex } = state;
     if (appliedIndex === before) return false;
+    // Raft learns of it first, because the log is trimmed only up to what raft knows to be applied.
     raft.onApplied(appliedIndex);
     metrics.writes.onApplied(appliedIndex);
     state.logins.onApplied(appliedIndex);
@@ -281,31 +303,7 @@ export class TurnLoop {
     leaderDuties.watchVersions();
   }
 
-  // ---- elections --------------------------------------------------------------------------------
-
-  /** The only voter need not wait for a timeout: it campaigns as soon as its log is applied. */
-  private campaignAlone(): void {
-    const { raft, state, isOnlyVoter } = this.member;
-    if (!raft.isFollower || !isOnlyVoter) return;
-    if (state.appliedIndex < raft.committedIndex) return;
-    raft.campaign();
-    raft.pump();
-  }
-
-  /**
-   * After a start, the member first waits whether there is a leader. When it can reach two peers,
-   * it shortens this wait, as upstream does.
-   */
-  private advanceElectionTicks(): void {
-    const { raft, reachable, electionMs, options, memberLogger, metrics } = this.member;
-    if (this.advanceLeftMs <= 0 || reachable.count < 2 || raft.leader !== 0n || metrics.leaderChanges > 0)
-      return;
-    this.advanceLeftMs = 0;
-    const ticks = electionMs / options.heartbeatMs;
-    raft.advanceTo(ticks - 2);
-    memberLogger.electionTicksAdvanced(ticks, options.heartbeatMs, reachable.count);
-  }
-
+  /** Logs and counts a change of leader, and ends what depended on the old one. */
   private noticeLeader(): void {
     const { raft, nowMs, memberLogger, metrics, reads, heartbeats, leaderTransfers } = this.member;
     const { leader, term } = raft;

@@ -5,6 +5,7 @@
  * the same way, one at a time.
  */
 
+import { assert } from "@etcd-ts/base";
 import {
   type ConfChange,
   ConfChangeType,
@@ -216,6 +217,7 @@ export class WritePath {
 
   /** Proposes everything that is queued, even if appends are in progress. */
   flush(): void {
+    assert(this.context.raft.isLeader, "only a leader flushes, before it transfers the leadership");
     this.dropObsolete();
     while (this.queue.count > 0) {
       this.queue.retire(Number.POSITIVE_INFINITY);
