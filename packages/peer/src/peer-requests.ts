@@ -1,6 +1,6 @@
 /**
  * Sends the core's calls to other members over HTTP (`peer-protocol.md` 8): versions, leases
- * and promotions. The URLs of a member are tried in turn, starting with the one that last worked.
+ * and promotions. The URLs of a member are tried in order, starting with the one that last worked.
  */
 
 import { setImmediate as nextTurn } from "node:timers/promises";

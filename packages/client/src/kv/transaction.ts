@@ -63,13 +63,13 @@ interface Operation {
   readonly decode: (response: never, revision: number) => unknown;
 }
 
-interface Plan {
+interface TransactionPlan {
   readonly compare: readonly Compare[];
   readonly success: readonly Operation[];
   readonly failure: readonly Operation[];
 }
 
-const EMPTY_PLAN: Plan = { compare: [], success: [], failure: [] };
+const EMPTY_PLAN: TransactionPlan = { compare: [], success: [], failure: [] };
 
 const ENTRY: Rule = [
   "an entry (for a missing key, use ifAbsent; for a lock, the option guard of commit)",
@@ -87,7 +87,7 @@ const ENTRY: Rule = [
  */
 export class Transaction<V, Success extends unknown[] = [], Failure extends unknown[] = []> {
   private readonly keyspace: Keyspace<V>;
-  private readonly plan: Plan;
+  private readonly plan: TransactionPlan;
   private isExtended = false;
 
   /** @internal */
@@ -213,7 +213,9 @@ export class Transaction<V, Success extends unknown[] = [], Failure extends unkn
     return this.extend({ success: [{ request, decode }] });
   }
 
-  private extend<S extends unknown[], F extends unknown[]>(more: Partial<Plan>): Transaction<V, S, F> {
+  private extend<S extends unknown[], F extends unknown[]>(
+    more: Partial<TransactionPlan>,
+  ): Transaction<V, S, F> {
     const { compare, success, failure } = this.plan;
     this.isExtended = true;
     return new Transaction(this.keyspace, {
@@ -223,7 +225,7 @@ export class Transaction<V, Success extends unknown[] = [], Failure extends unkn
     });
   }
 
-  private subplan(build: (branch: Transaction<V>) => { readonly commit: unknown }): Plan {
+  private subplan(build: (branch: Transaction<V>) => { readonly commit: unknown }): TransactionPlan {
     const built = build(new Transaction(this.keyspace));
     if (built instanceof Transaction && built.keyspace.client === this.keyspace.client)
       return built.mustBeComplete();
@@ -231,19 +233,23 @@ export class Transaction<V, Success extends unknown[] = [], Failure extends unkn
   }
 
   /** Code that was written for a mutable builder would commit nothing, and succeed. */
-  private mustBeComplete(): Plan {
+  private mustBeComplete(): TransactionPlan {
     if (this.plan === EMPTY_PLAN && this.isExtended)
       throw new TypeError("the transaction is empty; its methods return a new one, as in txn = txn.put(...)");
     return this.plan;
   }
 }
 
-function requestOf({ compare, success, failure }: Plan): TxnRequest {
+function requestOf({ compare, success, failure }: TransactionPlan): TxnRequest {
   const requests = (operations: readonly Operation[]) => operations.map(({ request }) => request);
   return { compare: [...compare], success: requests(success), failure: requests(failure) };
 }
 
-function resultOf<S, F>(plan: Plan, response: TxnResponse, revision: number): TransactionResult<S, F> {
+function resultOf<S, F>(
+  plan: TransactionPlan,
+  response: TxnResponse,
+  revision: number,
+): TransactionResult<S, F> {
   const { succeeded, responses } = response;
   const operations = succeeded ? plan.success : plan.failure;
   let results: unknown;

@@ -11,7 +11,7 @@ import { href } from "../ui/route.ts";
 import { useLoad } from "../ui/use-load.ts";
 import { Editor } from "../value/editor.tsx";
 import { formatsOf } from "../value/formats.ts";
-import { type Change, type Entry, Feed, type Gap, ITEMS_MAX } from "./feed.ts";
+import { type Entry, Feed, type FeedChange, type Gap, ITEMS_MAX } from "./feed.ts";
 
 type Shown = Pick<Feed, "items" | "since" | "end" | "isWatching">;
 
@@ -28,7 +28,7 @@ export function ChangeFeed({ prefix }: { prefix: Key }) {
   const feed = useMemo(() => new Feed(spans, window, { now: Date.now, pause }), [String(spans), window]);
   const [isPaused, setPaused] = useState(false);
   /** The change whose values are compared. It pauses the feed, which would carry it away. */
-  const [opened, setOpened] = useState<Change>();
+  const [opened, setOpened] = useState<FeedChange>();
   const isStopped = isPaused || opened !== undefined;
   const isWanted = !isStopped && isVisible.value && spans.length > 0;
   const { data, error } = useLoad<Shown>(
@@ -133,8 +133,8 @@ export function ChangeFeed({ prefix }: { prefix: Key }) {
 interface EntryProps {
   readonly prefix: Key;
   readonly entry: Entry;
-  readonly opened: Change | undefined;
-  onOpen(change: Change | undefined): void;
+  readonly opened: FeedChange | undefined;
+  onOpen(change: FeedChange | undefined): void;
 }
 
 function EntryRow({ prefix, entry, opened, onOpen }: EntryProps) {
@@ -212,7 +212,7 @@ function EntryRow({ prefix, entry, opened, onOpen }: EntryProps) {
   );
 }
 
-function Summary({ kind, sizeBefore, size: sizeAfter, excerpt }: Change) {
+function Summary({ kind, sizeBefore, size: sizeAfter, excerpt }: FeedChange) {
   const [before, removed, added, after] = excerpt ?? [];
   if (kind !== "created" && sizeBefore === undefined)
     return <span>{t("The previous value was compacted", "之前的值已被压缩")}</span>;
@@ -236,7 +236,7 @@ function Summary({ kind, sizeBefore, size: sizeAfter, excerpt }: Change) {
   );
 }
 
-function Difference({ change: { key, sizeBefore }, revision }: { change: Change; revision: number }) {
+function Difference({ change: { key, sizeBefore }, revision }: { change: FeedChange; revision: number }) {
   const versions = useLoad(async (signal) => {
     const revisions = sizeBefore === undefined ? [revision] : [revision - 1, revision];
     const found = await Promise.all(revisions.map((at) => keyReader(signal).get(key, at)));

@@ -11,7 +11,7 @@ import { encodeSpan, type Key, keySpan, type Span } from "../keys/key.ts";
 import { watchSpans } from "../keys/watch.ts";
 import { type Excerpt, excerptOf } from "./excerpt.ts";
 
-export interface Change {
+export interface FeedChange {
   readonly key: Key;
   readonly kind: "created" | "changed" | "deleted";
   /** Undefined if the key was missing, or if its previous value has been compacted. */
@@ -25,7 +25,7 @@ export interface Entry {
   /** When the page received it. Undefined if it was in the past by then. */
   readonly seenAtMs: number | undefined;
   /** The first few of `count`. */
-  readonly changes: Change[];
+  readonly changes: FeedChange[];
   readonly spans: Set<Span>;
   count: number;
   /** The revision has more changes than were read. */

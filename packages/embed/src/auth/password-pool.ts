@@ -105,7 +105,8 @@ export class PasswordPool implements PasswordWork {
       return worker.on("error", (error) => {
         const job = this.workers.get(worker);
         if (job !== undefined) this.waiting.unshift(job);
-        if (this.workers.delete(worker)) this.onFailure(error);
+        const wasInPool = this.workers.delete(worker);
+        if (wasInPool) this.onFailure(error);
       });
     } catch (error) {
       setImmediate(() => this.onFailure(error as Error));

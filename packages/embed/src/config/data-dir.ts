@@ -62,7 +62,7 @@ export function checkPermission(dir: string, log: Logger): void {
   });
 }
 
-/** For example "rwxr-x---". */
+/** Returns a text like "rwxr-x---". */
 function showMode(mode: number): string {
   return [...Array(9).keys()].map((i) => (mode & (0o400 >> i) ? "rwx"[i % 3] : "-")).join("");
 }

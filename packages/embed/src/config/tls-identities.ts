@@ -52,7 +52,7 @@ export function clientIdentity(config: Config, log: Logger): ServerIdentity | un
   return identity;
 }
 
-/** The same for the port for other members. */
+/** Returns the TLS identity of the peer port. */
 export function peerIdentity(config: Config, log: Logger): ServerIdentity | undefined {
   if (!config.listenPeerUrls.some(isTls)) return undefined;
   const files = ownFiles(config, log, {

@@ -20,7 +20,7 @@ import type { DatabaseThreads } from "../host/database.ts";
 export interface LoadContext {
   readonly config: Config;
   readonly log: Logger;
-  /** The member cannot continue. */
+  /** Called when the member cannot continue. */
   readonly onFatal: (error: Error) => void;
   /** The start waits for another process to release the data directory. */
   readonly onDirectoryLocked?: (() => void) | undefined;
@@ -54,9 +54,9 @@ export interface Feature {
   clientRoutes?(server: GrpcServer, openGateway: () => Gateway, monitoring: Routes): Record<string, Handler>;
   readonly peerRoutes?: Readonly<Record<string, Handler>>;
   metrics?(): Family[];
-  /** Sees every call. */
+  /** The tracer sees every call. */
   readonly tracer?: CallTracer;
-  /** Sees every decoded request. */
+  /** The audit trail sees every decoded request. */
   readonly auditTrail?: AuditTrail;
   /** Compares the data of the members, for other features. */
   readonly compareHashes?: CompareHashes;

@@ -6,7 +6,7 @@
 import type { GateName } from "./feature-gates.ts";
 import type { FlagName } from "./server-flags.ts";
 
-/** From the old name to the new one, for flags that lost their prefix. */
+/** Maps the old name of a flag that lost its prefix to the new name. */
 export const RENAMED: Readonly<Record<string, FlagName>> = Object.fromEntries(
   (
     [
@@ -31,7 +31,7 @@ export const RENAMED: Readonly<Record<string, FlagName>> = Object.fromEntries(
   ).map((name) => [`experimental-${name}`, name]),
 );
 
-/** From the old name to the feature gate that replaced it. */
+/** Maps the name of an old flag to the feature gate that replaced it. */
 export const BECAME_GATE: Readonly<Record<string, GateName>> = {
   "experimental-compact-hash-check-enabled": "CompactHashCheck",
   "experimental-enable-lease-checkpoint": "LeaseCheckpoint",

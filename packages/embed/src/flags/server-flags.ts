@@ -45,7 +45,7 @@ export type SettingKey = keyof Settings;
 /** The table without the types of its values, for code that handles all flags alike. */
 export const FLAGS = SERVER_FLAGS as Readonly<Record<FlagName, Flag<unknown>>>; // Each row has its own type of Flag.
 
-/** Sorted, because variables of the environment are read in this order. */
+/** The names are sorted, because environment variables are read in this order. */
 export const FLAG_NAMES = (Object.keys(SERVER_FLAGS) as FlagName[]).sort(); // The keys of a constant.
 
 export const FLAG_GROUPS: ReadonlyArray<{ readonly title: string; readonly names: readonly FlagName[] }> = [

@@ -17,7 +17,7 @@ export class TurnClock implements Clock {
     return this.nowMs();
   }
 
-  /** Also advances the time of this turn. */
+  /** Reads the clock, and advances the time of this turn to it. */
   nowMs(): number {
     this.atMs = performance.now();
     return this.atMs;

@@ -31,7 +31,7 @@ export interface DatabaseListener {
 
 export interface DatabaseOptions {
   readonly path: string;
-  /** False with `--unsafe-no-fsync`. */
+  /** Commits wait for the disk, except with `--unsafe-no-fsync`. */
   readonly sync: boolean;
   /** Called when another process has the file locked. Opening waits until it is free. */
   readonly onWait: () => void;
@@ -85,7 +85,7 @@ export class DatabaseThreads {
     this.opened = writer.opened;
   }
 
-  /** Of the current file. A received database can have another page size. */
+  /** Returns the page size of the current file. A received database can have another one. */
   get pageBytes(): number {
     return this.writer.opened.pageBytes;
   }

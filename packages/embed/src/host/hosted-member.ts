@@ -29,7 +29,7 @@ export interface HostedMemberOptions {
   /** Leads to a call of `endTurn`, when everything that has already arrived is handled. */
   readonly expectTurnEnd: () => void;
   readonly log: Logger;
-  /** The member cannot continue. */
+  /** Called when the member cannot continue. */
   readonly onFatal: (error: Error) => void;
   readonly config: Config;
   /** The members that were found when this one joined. */

@@ -73,7 +73,7 @@ export interface ListenerParts {
   readonly http: ClientHttp;
 }
 
-/** For ALPN, in the order of preference. */
+/** ALPN offers these protocols, in the order of preference. */
 const PROTOCOLS = ["h2", "http/1.1"];
 
 /** The protocols of a port. */

@@ -76,9 +76,9 @@ export interface ServerHooks {
   onOperatorNeeded?(reason: string): void;
   /** The storage threads have started. The WAL is read and the state is restored next. */
   onRecovery?(): void;
-  /** Clients are served. */
+  /** Called when the member begins to serve clients. */
   onReady?(): void;
-  /** The member cannot continue. */
+  /** Called when the member cannot continue. */
   onFatal(error: Error): void;
   /** The cluster has removed the member. This is final. */
   onRemoved(): void;
@@ -257,7 +257,7 @@ function slowRequestsOf(config: Config, log: Logger, clock: TurnClock): SlowRequ
   return new SlowRequests(log, limits, nowMs, timeBefore);
 }
 
-/** In UTC, with microseconds. */
+/** Returns the time in UTC, with microseconds. */
 function timeBefore(ms: number): string {
   const micros = nowMicros() - Math.round(ms * 1000);
   const head = new Date(micros / 1000).toISOString().slice(0, -"000Z".length);

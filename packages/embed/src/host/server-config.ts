@@ -22,13 +22,13 @@ import { TUNING_FLAGS } from "../flags/member-flags.ts";
 import type { MemberConfig } from "./open-member.ts";
 
 /**
- * How many keys a slice of a large write visits before other work gets a turn. This takes a few
+ * How many keys a slice of a large write visits before other work can run. This takes a few
  * milliseconds.
  */
 const APPLY_SLICE_KEYS = 2000;
 const SEED_MAX = 2 ** 48 - 1;
 const PAGE_CACHE_BYTES_MAX = 64 * 1024 * 1024;
-/** Used with the feature gate `LeaseCheckpoint`. */
+/** This interval applies with the feature gate `LeaseCheckpoint`. */
 const LEASE_CHECKPOINT_INTERVAL_MS = 5 * 60 * 1000;
 
 /** `joined`: the running cluster that a member without data has joined. */

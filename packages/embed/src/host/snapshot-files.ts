@@ -9,7 +9,7 @@ import type { ServerMetrics, SnapshotCommand } from "@etcd-ts/server";
 import { encodeSnapFile, snapName, snapNamesToPurge } from "@etcd-ts/storage";
 
 const PERMISSIONS = 0o666;
-/** As upstream, whose tests expect a burst of snapshots to leave all of its files. */
+/** The interval is upstream's, whose tests expect a burst of snapshots to leave all its files. */
 const PURGE_INTERVAL_MS = 30_000;
 
 export class SnapshotFiles {
@@ -19,7 +19,7 @@ export class SnapshotFiles {
   private readonly onPurgeFailure: (error: Error) => void;
   private isPurgeScheduled = false;
 
-  /** `filesMax`: 0 keeps all. */
+  /** All files are kept if `filesMax` is 0. */
   constructor(
     path: string,
     filesMax: number,

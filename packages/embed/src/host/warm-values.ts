@@ -47,7 +47,9 @@ export function pacerOf(reader: { readonly fetches: number }): () => number {
   let { fetches } = reader;
   let contendedPauses = 0;
   return () => {
-    const isContended = reader.fetches !== fetches && ++contendedPauses <= CONTENDED_PAUSES_MAX;
+    const hasFetched = reader.fetches !== fetches;
+    if (hasFetched) contendedPauses++;
+    const isContended = hasFetched && contendedPauses <= CONTENDED_PAUSES_MAX;
     fetches = reader.fetches;
     return isContended ? CONTENDED_PAUSE_MS : PAUSE_MS;
   };

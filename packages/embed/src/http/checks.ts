@@ -96,7 +96,8 @@ export class CheckEndpoints {
         this.count(kind, name, failure === undefined);
         lines.set(name, failure === undefined ? `[+]${name} ok` : `[-]${name} failed: ${failure}`);
         if (failure !== undefined) failures = [...failures, name];
-        if (--waiting === 0) finish();
+        waiting--;
+        if (waiting === 0) finish();
       });
     }
   }

@@ -43,9 +43,9 @@ const GATEWAY_ROOT = "/v3/";
 const TRAILERS = "Grpc-Status, Grpc-Message, Grpc-Status-Details-Bin";
 
 export class ClientHttp {
-  /** For client ports. */
+  /** Serves the client ports. */
   readonly clients: HttpService;
-  /** For ports that serve only metrics and health. */
+  /** Serves the ports that have only metrics and health. */
   readonly metrics: HttpService;
   /** Created at its first use. */
   private gateway: Gateway | undefined;
@@ -139,7 +139,8 @@ function addGateway(routes: Routes, gateway: Gateway): void {
   routes.add(GATEWAY_ROOT, (exchange, url) => {
     const { hijack } = exchange;
     if (hijack === undefined || !isWebSocketUpgrade(exchange)) return gateway.serve(exchange, url);
-    if (rejectInvalidHandshake(exchange)) return;
+    const isRejected = rejectInvalidHandshake(exchange);
+    if (isRejected) return;
     const taken = hijack();
     sockets.accept(exchange, url, taken);
     taken.socket.resume();

@@ -136,7 +136,8 @@ class FaultyCall implements ChannelCall {
   }
 
   private finish(...[status, isUnsent]: Parameters<ChannelListener["onStatus"]>): void {
-    if (!this.faults.calls.delete(this)) return;
+    const wasOpen = this.faults.calls.delete(this);
+    if (!wasOpen) return;
     this.cancelTimer?.();
     this.listener.onStatus(status, isUnsent);
   }

@@ -87,7 +87,8 @@ class EmbeddedCluster implements EtcdCluster {
     const waiting: ((initialCluster: string) => void)[] = [];
     const onBound = () =>
       new Promise<string>((resolve) => {
-        if (waiting.push(resolve) < count) return;
+        waiting.push(resolve);
+        if (waiting.length < count) return;
         const initialCluster = members.map(({ name, peerUrls }) => `${name}=${peerUrls[0]}`).join();
         for (const resume of waiting) resume(initialCluster);
       });

@@ -71,7 +71,8 @@ export class MemberThread {
     this.worker = new Worker(file, { workerData, env, execArgv: [] });
     this.worker.on("message", (message: MemberMessage) => this.onMessage(message));
     this.worker.on("error", (error) => this.onFailure(localError(error)));
-    if (openGates.add(this.nativeGate).size === 1) process.prependListener("exit", closeGates);
+    openGates.add(this.nativeGate);
+    if (openGates.size === 1) process.prependListener("exit", closeGates);
     this.exited = new Promise((resolve) => this.worker.once("exit", resolve)).then(() => {
       openGates.delete(this.nativeGate);
       if (openGates.size === 0) process.off("exit", closeGates);

@@ -85,6 +85,7 @@ export function windowBytesOf(message: Uint8Array): number {
 export function batched<T>(post: (items: T[]) => void): (item: T) => void {
   const items: T[] = [];
   return (item) => {
-    if (items.push(item) === 1) void Promise.resolve().then(() => post(items.splice(0)));
+    items.push(item);
+    if (items.length === 1) void Promise.resolve().then(() => post(items.splice(0)));
   };
 }

@@ -44,11 +44,11 @@ export function decompress(body: Buffer, bytesMax: number): Buffer | Rejection {
   try {
     return gunzipSync(body, { maxOutputLength: bytesMax });
   } catch (error) {
-    return rejectionOf(error as NodeJS.ErrnoException, body, bytesMax); // zlib throws no other errors
+    return decompressionRejection(error as NodeJS.ErrnoException, body, bytesMax); // zlib throws no other errors
   }
 }
 
-function rejectionOf(error: NodeJS.ErrnoException, body: Buffer, bytesMax: number): Rejection {
+function decompressionRejection(error: NodeJS.ErrnoException, body: Buffer, bytesMax: number): Rejection {
   if (error.code === "ERR_BUFFER_TOO_LARGE") {
     const text = `grpc: received message after decompression larger than max ${bytesMax}`;
     return { code: Code.ResourceExhausted, text };

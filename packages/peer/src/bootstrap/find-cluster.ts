@@ -192,7 +192,9 @@ async function ownRecord(
   const unpaired = new Set(members);
   for (const [name, urls] of cluster) {
     const member = members.find(({ peerUrls }) => [...peerUrls].sort().join() === showUrls(urls));
-    if (member !== undefined && unpaired.delete(member)) paired.set(name, member);
+    if (member === undefined || !unpaired.has(member)) continue;
+    unpaired.delete(member);
+    paired.set(name, member);
   }
   for (const member of unpaired) {
     const urls = parseEachUrl(member.peerUrls);

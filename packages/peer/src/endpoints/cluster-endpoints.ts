@@ -89,7 +89,7 @@ function promote(exchange: Exchange, { handle }: PeerHttpParts, text: string): v
   );
 }
 
-/** By the text for clients: the status, and the text for members if it differs. */
+/** Maps an error's text for clients to the HTTP status, and to its text for peers if it differs. */
 const PROMOTION_ERRORS = new Map<string, readonly [number, string?]>([
   [ERRORS.memberNotFound.message, [404, "membership: ID not found"]],
   [ERRORS.memberNotLearner.message, [412, "membership: can only promote a learner member"]],

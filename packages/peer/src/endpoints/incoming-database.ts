@@ -45,7 +45,8 @@ export class IncomingDatabase {
   write(bytes: Uint8Array, then: () => void): void {
     assert(!this.isEnded, "a received database does not change after its check has begun");
     this.waitingBytes += bytes.length;
-    if (this.chunks.push(bytes) === 1)
+    this.chunks.push(bytes);
+    if (this.chunks.length === 1)
       this.work = this.work.then(
         () => this.writeChunks(),
         (error) => {

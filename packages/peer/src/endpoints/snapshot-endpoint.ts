@@ -25,7 +25,7 @@ export function receiveSnapshot(exchange: Exchange, parts: PeerHttpParts): void 
 class SnapshotReceipt implements BodyListener {
   private readonly exchange: Exchange;
   private readonly parts: PeerHttpParts;
-  /** Used until the message is complete. */
+  /** Collects the body until the raft message at its start is complete. */
   private readonly head = new InputBuffer();
   private messageBytes: number | undefined;
   private message: Message | undefined;

@@ -6,7 +6,7 @@ import type { PeerDialOptions } from "./peer-client.ts";
 export interface LocalMember extends PeerDialOptions {
   readonly id: bigint;
   readonly clusterId: bigint;
-  /** For example `3.7.1`. */
+  /** The version is like `3.7.1`. */
   readonly version: string;
   /** The advertised URLs. */
   readonly peerUrls: readonly string[];

@@ -47,7 +47,7 @@ export interface HttpRequest {
   /** Default: POST with a body, GET without. */
   readonly method?: "GET" | "POST";
   readonly body?: Uint8Array;
-  /** For the whole exchange, including the wait for a connection. */
+  /** The timeout covers the whole exchange, including the wait for a connection. */
   readonly timeoutMs: number;
 }
 
@@ -58,7 +58,7 @@ export type HttpResult =
       readonly headers: IncomingHttpHeaders;
       readonly body: Buffer;
     }
-  /** `reason`: upstream's text. */
+  /** `reason` has upstream's text. */
   | { readonly ok: false; readonly reason: string };
 
 /** How a peer URL is reached. */

@@ -88,13 +88,14 @@ export class RemotePeer {
     const appends: Message[] = [];
     const others: Message[] = [];
     for (const message of messages) (message.type === MessageType.App ? appends : others).push(message);
-    const areAppendsKept =
-      appends.length === 0 || this.sendBy(this.appends.isAttached ? this.appends : this.messages, appends);
-    const areOthersKept = others.length === 0 || this.sendBy(this.messages, others);
+    const appendWriter = this.appends.isAttached ? this.appends : this.messages;
+    const areAppendsKept = this.sendBy(appendWriter, appends);
+    const areOthersKept = this.sendBy(this.messages, others);
     if (!areAppendsKept || !areOthersKept) this.onLost();
   }
 
   private sendBy(writer: StreamWriter, messages: readonly Message[]): boolean {
+    if (messages.length === 0) return true;
     if (writer.isAttached) return writer.send(messages);
     return messages.map((message) => this.pipeline.send(message)).every(Boolean);
   }

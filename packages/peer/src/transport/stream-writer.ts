@@ -64,7 +64,7 @@ export class StreamWriter {
     this.log.info(HERE, "established TCP streaming connection with remote peer", this.place);
   }
 
-  /** Must be attached. Returns false if the peer is too slow; the messages are dropped then. */
+  /** A stream must be attached. If the peer is too slow, drops the messages and returns false. */
   send(messages: readonly Message[]): boolean {
     const stream = this.stream!;
     if (stream.queuedBytes > PEER_STREAM_QUEUE_BYTES) return false;

@@ -68,7 +68,8 @@ export class Transport {
   removePeer(id: bigint): void {
     const { local, events } = this.parts;
     this.peers.get(id)?.stop();
-    if (!this.peers.delete(id)) return;
+    const wasPeer = this.peers.delete(id);
+    if (!wasPeer) return;
     events.onActive(id, false);
     local.log.info(HERE, "removed remote peer", {
       "local-member-id": hexId(local.id),

@@ -84,7 +84,7 @@ export class Raft {
    */
   electionElapsed = 0;
   heartbeatElapsed = 0;
-  /** In [electionTicks, 2 * electionTicks). Drawn anew at each reset. */
+  /** Each reset draws the timeout anew from [electionTicks, 2 * electionTicks). */
   randomizedElectionTimeout = 0;
 
   /** The target of the leadership transfer in flight. Leader only. */
@@ -261,7 +261,8 @@ export class Raft {
   /** Handles a message from the network or from a local thread. */
   step(message: Message): RaftError | undefined {
     if (message.term > this.term) {
-      if (!this.maybeEnterTerm(message)) return undefined;
+      const isAccepted = this.maybeEnterTerm(message);
+      if (!isAccepted) return undefined;
     } else if (message.term < this.term && message.term !== 0) {
       this.onLowerTerm(message);
       return undefined;
@@ -643,7 +644,7 @@ export class Raft {
   }
 
   /**
-   * Forwards a copy to the leader and keeps upstream sender. `message` itself belongs to the
+   * Forwards a copy to the leader and keeps the original sender. `message` itself belongs to the
    * caller.
    */
   private forward(message: Message): void {
@@ -934,7 +935,8 @@ export class Raft {
     const hint = `(rejected, hint: (index ${rejectHint}, term ${logTerm}))`;
     this.logger.debug(`${this.name} received MsgAppResp${hint} from ${from} for index ${index}`);
     const probe = logTerm > 0 ? this.log.findConflictByTerm(rejectHint, logTerm) : rejectHint;
-    if (!progress.maybeDecreaseTo(index, probe)) return;
+    const isDecreased = progress.maybeDecreaseTo(index, probe);
+    if (!isDecreased) return;
     this.logger.debug(`${this.name} decreased progress of ${from} to [${progress.describe()}]`);
     if (progress.state === "StateReplicate") progress.becomeProbe();
     this.sendAppend(progress);
@@ -943,11 +945,13 @@ export class Raft {
   private onAppendAccepted(progress: Progress, index: number): void {
     // The response to a probe counts even if `match` stays the same: the probe only asked where the
     // logs match.
-    const news = progress.maybeUpdate(index) || (progress.match === index && progress.state === "StateProbe");
-    if (!news) return;
+    const isUpdated = progress.maybeUpdate(index);
+    const answersProbe = progress.match === index && progress.state === "StateProbe";
+    if (!isUpdated && !answersProbe) return;
     this.advanceState(progress, index);
     const self = progress.id === this.id;
-    if (this.maybeCommit()) {
+    const hasCommitted = this.maybeCommit();
+    if (hasCommitted) {
       this.releasePostponedReads();
       this.broadcastAppend();
     } else if (!self && progress.canBumpCommit(this.log.committed)) {
@@ -955,7 +959,8 @@ export class Raft {
     }
     if (self) return;
     // The window may have capacity for several appends, since the size of each is limited.
-    while (this.maybeSendAppend(progress, false));
+    let hasSent = true;
+    while (hasSent) hasSent = this.maybeSendAppend(progress, false);
     if (progress.id === this.leadTransferee && progress.match === this.log.lastIndex()) {
       const to = progress.id.toString(16);
       this.logger.info(`${this.name} sent MsgTimeoutNow to ${to} after received MsgAppResp`);
@@ -1261,7 +1266,8 @@ export class Raft {
     }
     if (config.incoming.size === 0) return;
     // The quorum may be smaller now, and a new member may need entries.
-    if (this.maybeCommit()) {
+    const hasCommitted = this.maybeCommit();
+    if (hasCommitted) {
       this.broadcastAppend();
     } else {
       for (const progress of this.tracker.ordered) {

@@ -62,7 +62,7 @@ export interface SoftState {
 export interface Ready {
   /** Undefined if unchanged. */
   readonly softState: SoftState | undefined;
-  /** Empty if unchanged. */
+  /** The hard state is empty if it has not changed. */
   readonly hardState: HardState;
   readonly readStates: readonly ReadState[];
   readonly entries: readonly Entry[];
@@ -94,7 +94,7 @@ const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 const NO_READS: readonly ReadState[] = Object.freeze([]);
 
 export class RawNode {
-  /** For inspection only. */
+  /** Callers may inspect the state, but must not change it. */
   readonly raft: Raft;
   private readonly asynchronous: boolean;
   private previousSoftState: SoftState;

@@ -32,7 +32,7 @@ export function isJoint(config: Configuration): boolean {
   return config.outgoing.size > 0;
 }
 
-/** One voter, and no pending change: it decides alone. */
+/** Whether there is one voter and no joint configuration, so that the voter decides alone. */
 export function isSingleton(config: Configuration): boolean {
   return config.incoming.size === 1 && config.outgoing.size === 0;
 }

@@ -10,7 +10,7 @@ import { assert } from "@etcd-ts/base";
 
 export class Inflights {
   readonly messagesMax: number;
-  /** 0: no limit. */
+  /** The bytes in flight are unlimited if this is 0. */
   readonly bytesMax: number;
   /** Number of appends in flight. */
   count = 0;

@@ -21,7 +21,7 @@ export interface AlarmRecord {
 }
 
 export class AlarmStore {
-  /** By type, then by member id. */
+  /** The alarms are keyed by type, and then by member id. */
   private readonly alarms = new Map<number, Map<bigint, AlarmRecord>>();
   /** All alarms that were raised since the start, also those cleared since. For metrics. */
   private readonly seen = new Map<string, AlarmRecord>();

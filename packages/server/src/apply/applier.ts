@@ -44,7 +44,7 @@ const QUICK_PUT_BYTES = 32 * 1024;
 const VERSION_ENTRY_BYTES_MAX = 64;
 const DOT = 0x2e;
 
-/** By the field of the request: entries without a client on this member. */
+/** Entries without a client on this member count as these activities, by the request's field. */
 const REPLICATED_ENTRIES = entryActivities(REPLICATED_PEER);
 const OWN_ENTRIES = entryActivities(undefined);
 

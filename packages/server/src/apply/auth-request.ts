@@ -148,7 +148,7 @@ function logIn(
   return encodeAuthenticateResponse({ header: context.headers.current(), token });
 }
 
-/** As upstream reads it: with its padding, and newlines do not count. */
+/** As upstream, this requires the padding and ignores newlines. */
 function isBase64(text: string): boolean {
   const letters = text.replace(/[\r\n]/g, "");
   const end = letters.search(/[^A-Za-z0-9+/]/);

@@ -22,7 +22,7 @@ export interface ConfChangeContext {
 
 export function applyConfChange(context: ConfChangeContext, change: ConfChange): void {
   const waiter = context.takeChange(change.id);
-  const error = context.membership.rejectionOf(change, context.maxLearners);
+  const error = context.membership.changeError(change, context.maxLearners);
   if (error !== undefined) {
     context.applyToRaft({ ...change, nodeId: 0n });
     waiter?.onRejected(STATUSES[error]);

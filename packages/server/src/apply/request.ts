@@ -122,7 +122,8 @@ export function applyRequest(
   }
   const overQuota = !context.hasQuotaFor(costOf(request));
   if (request.field === RaftRequestField.put && !overQuota) {
-    if (applyPlainPut(context, request.request, proposal)) return undefined;
+    const isApplied = applyPlainPut(context, request.request, proposal);
+    if (isApplied) return undefined;
   }
   if (request.field === RaftRequestField.leaseRevoke) return applyLeaseRevocation(context, request, proposal);
   if (request.field === RaftRequestField.authRoleDelete) {

@@ -44,7 +44,7 @@ export class Responses {
     this.headerResponse = new HeaderOnlyResponse(store);
   }
 
-  /** A PutResponse without `prev_kv`. */
+  /** Returns a PutResponse without `prev_kv`. */
   put(revision: number): EncodedMessage {
     this.putResponse.revision = revision;
     return this.putResponse;

@@ -49,7 +49,10 @@ const OFF = Uint8Array.of(0);
 const FIRST_REVISION = 1;
 /** How many users the deletion of a role visits at a time. That takes a few milliseconds. */
 const SLICE_USERS = 500;
-/** These take microseconds. After a change of a shared role, thousands of users need a merge. */
+/**
+ * Up to this many ranges are merged without slices, which takes microseconds. The limit is low
+ * because thousands of users need a merge after a change of a shared role.
+ */
 const RANGES_MERGED_AT_ONCE = 64;
 /** The permission that is shown for the role root, whatever is stored for it. */
 const ALL_KEYS: Permission = {
@@ -96,7 +99,7 @@ export class AuthStore {
   private readonly roles = new Map<string, Role>();
   private readonly sortedUsers = new SortedNames();
   private readonly sortedRoles = new SortedNames();
-  /** By user. Cleared by any change. */
+  /** Caches each user's ranges. Any change of the store clears it. */
   private readonly rangePermissions = new Map<string, RangePermissions>();
   /**
    * By the list of role names. Merging a large role takes milliseconds, so its users share the
@@ -154,7 +157,7 @@ export class AuthStore {
     return this.users.get(name);
   }
 
-  /** Sorted. */
+  /** Returns the names in order. */
   userNames(): readonly string[] {
     return this.sortedUsers.list();
   }
@@ -163,7 +166,7 @@ export class AuthStore {
     return this.sortedRoles.list();
   }
 
-  /** Sorted by key. Undefined if the role does not exist. */
+  /** Returns the permissions sorted by key, or undefined if the role does not exist. */
   permissionsOf(role: string): readonly Permission[] | undefined {
     const record = this.roles.get(role);
     if (record === undefined) return undefined;
@@ -298,7 +301,8 @@ export class AuthStore {
 
   deleteUser(name: string): Status | undefined {
     if (this.isOn && name === ROOT) return ERRORS.invalidAuthMgmt;
-    if (!this.users.delete(name)) return ERRORS.userNotFound;
+    if (!this.users.has(name)) return ERRORS.userNotFound;
+    this.users.delete(name);
     this.sortedUsers.delete(name);
     this.backend.delete("authUsers", losslessBytes(name));
     this.countChange();
@@ -391,7 +395,8 @@ export class AuthStore {
     for (const [name, user] of this.users) {
       const kept = hasRole(user, role) ? { ...user, roles: user.roles.filter((it) => it !== role) } : user;
       if (kept !== user) this.backend.put("authUsers", losslessBytes(name), encodeUser(kept));
-      if (users.set(name, kept).size % SLICE_USERS === 0) yield;
+      users.set(name, kept);
+      if (users.size % SLICE_USERS === 0) yield;
     }
     this.usersWithoutRole = users;
   }
@@ -494,7 +499,7 @@ function isTooLong(name: string): boolean {
   return losslessBytes(name).length > KEY_BYTES_MAX;
 }
 
-/** By the list of roles, which is replaced when it changes. */
+/** A list of roles can be the key of this cache, because a change replaces the list. */
 const hasRootRole = new WeakMap<readonly string[], boolean>();
 
 /** Asked for each key of a txn, and a user can have any number of roles. */

@@ -22,7 +22,7 @@ import {
 
 /** The options of `--auth-token jwt,…`. */
 export interface JwtOptions {
-  /** For example `RS256`, `PS384`, `ES512`, `HS256` or `EdDSA`. */
+  /** The method is, for example, `RS256`, `PS384`, `ES512`, `HS256` or `EdDSA`. */
   readonly signMethod: string;
   /** Contents of the key files, if given. */
   readonly publicKey: Uint8Array | undefined;

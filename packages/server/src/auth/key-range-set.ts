@@ -56,13 +56,14 @@ export class KeyRangeSet {
 
   /** Does in slices what the first checks would do at once. No result depends on it. */
   *prepare(): Generator<void> {
-    while (this.merging?.next().done === false) yield;
+    for (let step = this.merging?.next(); step?.done === false; step = this.merging?.next()) yield;
     // The tree takes far longer than the merge, and is rarely needed.
     if (this.granted.length > 2 * SLICE_RANGES) yield* this.buildTree(this.tieOrder());
   }
 
   private get ranges(): readonly KeyRange[] {
-    while (this.merging?.next().done === false);
+    let step = this.merging?.next();
+    while (step?.done === false) step = this.merging?.next();
     this.merging = undefined;
     return this.merged;
   }
@@ -151,7 +152,7 @@ function laterEnd(a: string | undefined, b: string | undefined): string | undefi
 
 interface TreeNode {
   readonly range: KeyRange;
-  /** Left and right. */
+  /** A node has a left and a right child. */
   readonly children: (TreeNode | undefined)[];
   isRed: boolean;
   /** The latest end in this subtree. */

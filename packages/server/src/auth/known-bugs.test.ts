@@ -20,7 +20,7 @@ import { requestText } from "../log/request-text.ts";
 import { NO_END } from "../watch/watcher.ts";
 import { AuthStore } from "./auth-store.ts";
 import { defaultLogins, type Logins } from "./logins.ts";
-import { checkPermissions, type Identity, PermissionCheck, rejectionOf } from "./permission-check.ts";
+import { authorizationError, checkPermissions, type Identity, PermissionCheck } from "./permission-check.ts";
 import { requiredPermissions } from "./required-permissions.ts";
 
 const HASH = utf8Bytes("$2a$04$hash");
@@ -61,7 +61,7 @@ test("GHSA-xg4h-6gfc-h4m8: the permission to read one key does not allow a user 
 
 test("3.5.28: compaction requires an administrator", () => {
   const need = requiredPermissions(RaftRequestField.compaction).beforeProposing;
-  assert.equal(rejectionOf(auth, ann, need), ERRORS.permissionDenied);
+  assert.equal(authorizationError(auth, ann, need), ERRORS.permissionDenied);
 });
 
 test("older: listing a lease's keys needs read permission on them, and revoking it write permission", () => {

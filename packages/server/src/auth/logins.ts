@@ -66,7 +66,7 @@ export class Logins implements AuthListener {
   private waiters: Waiter[] = [];
   /** The lowest index that a caller waits for. Infinity if there is none. */
   private nextAwaited = Number.POSITIVE_INFINITY;
-  /** Verified tokens, by token. */
+  /** Caches the sessions of tokens whose signatures are verified. */
   private readonly signed = new Map<string, JwtSession>();
   /** The holders of tokens that failed verification. A call presents its token many times. */
   private rejected = new WeakSet<object>();

@@ -1,7 +1,7 @@
 /**
  * The bounded queue in front of the bcrypt threads ({@link PasswordWork}). A thread gets one task
- * at a time, so that tasks of cancelled calls can be dropped. Users take turns, so that guessing
- * one user's password does not lock out the others, and so do the addresses of each user.
+ * at a time, so that tasks of cancelled calls can be dropped. Users are served round-robin, so that
+ * guessing one user's password does not lock out the others, and so are the addresses of each user.
  *
  * Invariant: a password is examined only at the head of the queue while a thread is free, and a
  * wrong one then occupies that thread for a full check. Neither admission nor the position in the
@@ -59,11 +59,11 @@ interface Task {
 
 export class Passwords {
   private readonly work: PasswordWork;
-  /** By user, and then by host. The first user has the next turn. None is empty. */
+  /** Each user has a nonempty queue, divided by host. The first user is served next. */
   private readonly queues = new Map<string, FairQueue<string, Task>>();
-  /** By user: a digest of the stored hash and the password that matched it in the current burst. */
+  /** Maps a user to a digest of the stored hash and the password that matched it in this burst. */
   private readonly verified = new Map<string, string>();
-  /** By digest. Equal checks share one computation, but each counts as a busy thread. */
+  /** Checks with the same digest share one computation, but each counts as a busy thread. */
   private readonly running = new Map<string, ((isCorrect: boolean | undefined) => void)[]>();
   private inFlight = 0;
   private arrivalsUntilSweep = 0;
@@ -103,7 +103,8 @@ export class Passwords {
 
   private enqueue(user: string, task: Task): void {
     const { queues } = this;
-    if (--this.arrivalsUntilSweep < 0) this.dropCanceled();
+    this.arrivalsUntilSweep--;
+    if (this.arrivalsUntilSweep < 0) this.dropCanceled();
     let longest = queues.get(user) ?? new FairQueue<string, Task>();
     longest.push(hostOf(task.caller.address), task);
     queues.set(user, longest);

@@ -46,7 +46,7 @@ export function isAuthenticated({ authRevision }: Identity): boolean {
 export type LeaseKeys = Pick<Lessor, "attachedTo">;
 
 /** The error if `identity` is not who is needed, or undefined. */
-export function rejectionOf(auth: AuthStore, identity: Identity, need: Need): Status | undefined {
+export function authorizationError(auth: AuthStore, identity: Identity, need: Need): Status | undefined {
   if (!auth.enabled || need === "nothing") return undefined;
   if (need === "admin") return auth.adminError(identity.user);
   return isAuthenticated(identity) ? undefined : ERRORS.userEmpty;
@@ -164,7 +164,7 @@ export class PermissionCheck {
     return keys.areWithin(permitted) ? undefined : ERRORS.permissionDenied;
   }
 
-  /** For keys of a lease as the leader reports them. This member may not know all of them yet. */
+  /** Checks a lease's keys as the leader reports them. This member may not know all of them yet. */
   showKeys(keys: readonly Uint8Array[]): Status | undefined {
     if (this.read(EVERYTHING, EVERYTHING) === undefined) return undefined;
     return firstError(keys, (key) => this.read(key, JUST_THE_KEY));

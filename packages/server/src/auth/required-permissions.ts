@@ -20,7 +20,7 @@ interface RequiredPermissions {
   readonly atApply: NeedAtApply;
 }
 
-/** For requests that the members propose themselves, or that are open to everybody. */
+/** Requests need nothing if the members propose them, or if they are open to everybody. */
 const NOTHING: RequiredPermissions = { beforeProposing: "nothing", atApply: "nothing" };
 
 /** Exhaustive, so that a new kind of request cannot be left unprotected by omission. */

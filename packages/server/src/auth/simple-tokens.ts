@@ -33,7 +33,7 @@ interface Session {
 }
 
 export class SimpleTokens {
-  /** Least recently used first. */
+  /** The least recently used session comes first. */
   private readonly sessions = new Map<string, Session>();
   private readonly ttlMs: number;
 

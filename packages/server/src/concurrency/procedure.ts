@@ -3,8 +3,8 @@
  * generator that yields an operation and is resumed with its result. A failed operation throws an
  * {@link EtcdError} at the `yield`. The code therefore reads as if it ran in a client.
  *
- * Invariants: a procedure is resumed in its own turn, never while an entry is applied or an event
- * is delivered. It ends once. After {@link Running.cancel} it reports nothing more, and its
+ * Invariants: a procedure is resumed at the end of a turn, never while an entry is applied or an
+ * event is delivered. It ends once. After {@link Running.cancel} it reports nothing more, and its
  * `finally` blocks have run; these can start operations but not wait for them.
  */
 

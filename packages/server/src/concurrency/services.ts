@@ -72,7 +72,8 @@ function onObserve(
 ): ServerStreamListener {
   let resume: (() => void) | undefined;
   function* send(leader: LeaderResponse): Procedure<void> {
-    if (call.send(encodeLeaderResponse(leader))) return;
+    const hasRoom = call.send(encodeLeaderResponse(leader));
+    if (hasRoom) return;
     yield* result<void>((settle) => {
       resume = () => settle({ ok: true, value: undefined });
       return () => {};

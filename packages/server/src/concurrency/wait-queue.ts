@@ -149,7 +149,10 @@ export function* confirmPlace(
 function* untilDeleted(client: LocalClient, key: Uint8Array, seen: ResponseHeader): Procedure<void> {
   const watch = client.watch({ key, startRevision: seen.revision + 1 });
   try {
-    while (!hasDeletion(yield* result(watch.next()))) {}
+    for (;;) {
+      const response = yield* result(watch.next());
+      if (hasDeletion(response)) return;
+    }
   } finally {
     watch.close();
   }

@@ -15,7 +15,7 @@ export interface CompactionPace {
   readonly pauseMs: number;
 }
 
-/** Upstream's pace. */
+/** The default is upstream's. */
 export const DEFAULT_COMPACTION_PACE: CompactionPace = { sliceRecords: 1000, pauseMs: 10 };
 
 /** Called when a removal is finished, with the time that it took. */

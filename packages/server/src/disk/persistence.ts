@@ -15,7 +15,7 @@ export interface BatchPace {
   readonly operations: number;
 }
 
-/** Upstream's pace. */
+/** The default is upstream's. */
 export const DEFAULT_BATCH_PACE: BatchPace = { intervalMs: 100, operations: 10_000 };
 
 /** A caller that waits until this many batches and this index are committed. */

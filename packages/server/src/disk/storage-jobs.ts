@@ -83,7 +83,7 @@ export interface StorageJobsContext {
   onSlowSnapshot(takingMs: number, bytes: number): void;
   /** Runs `then` when everything written so far is in durable pages. */
   whenAllIsCommitted(then: () => void): void;
-  /** The same, and all records that compactions have made obsolete so far are removed. */
+  /** Like `whenAllIsCommitted`, but also waits until the compacted records are removed. */
   whenAllIsCompacted(then: () => void): void;
 }
 

@@ -16,7 +16,7 @@ const META_STORAGE_VERSION = utf8Bytes("storageVersion");
 const OLDEST_STORAGE_VERSION = "3.5.0";
 
 export class StorageLayout {
-  /** For example `3.7.0`. Empty if the database does not show its release. */
+  /** The version is like `3.7.0`, or empty if the database does not show its release. */
   version: string;
   private readonly backend: Backend;
   private readonly snapshots: LogSnapshots;

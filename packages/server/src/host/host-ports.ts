@@ -28,7 +28,7 @@ export interface HostPorts {
    * passed to the host.
    */
   expectTurnEnd(): void;
-  /** The member cannot continue. */
+  /** Called when the member cannot continue. */
   onFatal(error: Error): void;
 }
 
@@ -37,7 +37,7 @@ export interface HostTimer {
 }
 
 export interface HostClock {
-  /** Monotonic, in milliseconds. */
+  /** Returns the monotonic time in milliseconds. */
   nowMs(): number;
   after(delayMs: number, run: () => void): HostTimer;
   every(intervalMs: number, run: () => void): HostTimer;
@@ -88,8 +88,8 @@ export interface PeerPort {
    * message was dropped or lost.
    */
   send(messages: readonly Message[]): void;
-  /** Completed once by `snapshot-sent`. */
+  /** Exactly one event `snapshot-sent` reports the outcome. */
   sendSnapshot(snapshot: SnapshotToSend): void;
-  /** Completed once by `peer-response`. */
+  /** Exactly one event `peer-response` reports the outcome. */
   callPeer(call: PeerCall): void;
 }

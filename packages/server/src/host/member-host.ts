@@ -152,9 +152,9 @@ export class MemberHost implements WalListener {
   private execute(): void {
     const { ports } = this;
     const { effects } = this.member;
-    // Peers first: they have the longer way to their disks.
+    // Messages are sent first, because peers have the longer way to their disks.
     if (effects.messages.length > 0) ports.peers.send(effects.messages.splice(0));
-    // After sending: a removed member learns from these messages that its removal is committed.
+    // Peers are removed only now, because those messages tell a member of its own removal.
     this.followMembers();
     for (const append of effects.appends) this.append(append);
     effects.appends.length = 0;
@@ -265,7 +265,8 @@ export class MemberHost implements WalListener {
     const { log, checkpoints, database } = this.ports;
     let open = 3;
     const onPartEnded = () => {
-      if (--open > 0) return;
+      open--;
+      if (open > 0) return;
       database.close(() => {
         this.state = "stopped";
         onStopped();

@@ -3,8 +3,8 @@
  * process has probably ended (`docs/internals/decisions/early-election.md`).
  *
  * The hint can be false, so it only changes when a pre-vote begins. A follower forgets its leader,
- * and so grants pre-votes. The surviving voters then take turns by rank, because simultaneous
- * candidates would split the vote. A member that still hears the leader ignores them.
+ * and so grants pre-votes. The surviving voters then campaign in slots, by rank, because
+ * simultaneous candidates would split the vote. A member that still hears the leader ignores them.
  *
  * The old leader may be alive and renew leases. See `LeaderDuties.onElected`.
  */
@@ -35,37 +35,37 @@ export interface EarlyElectionContext {
 }
 
 export class EarlyElection {
-  /** When this member's turn comes. Infinity if it has none. */
-  private turnAtMs = Number.POSITIVE_INFINITY;
-  /** The length of the turns before it. */
+  /** This member's slot begins at this time, which is Infinity if it has none. */
+  private slotAtMs = Number.POSITIVE_INFINITY;
+  /** The slots of the members before this one take this long. */
   private delayMs = 0;
   private readonly context: EarlyElectionContext;
-  /** Enough for a pre-vote to arrive, since a heartbeat interval is about one round trip. */
-  private readonly turnMs: number;
-  /** The term of that turn. */
+  /** A slot lets a pre-vote arrive, since a heartbeat interval is about one round trip. */
+  private readonly slotMs: number;
+  /** The slot belongs to this term. */
   private term = 0;
   private campaignedAtMs = Number.NEGATIVE_INFINITY;
   private lastHint = { term: 0, atMs: 0 };
-  /** By voter, the last pre-vote request that arrived while this member had a leader. */
+  /** Holds each voter's last pre-vote request that arrived while this member had a leader. */
   private readonly ignored = new Map<bigint, { readonly request: Message; readonly atMs: number }>();
 
   constructor(context: EarlyElectionContext) {
     this.context = context;
-    this.turnMs = context.options.heartbeatMs / 2;
+    this.slotMs = context.options.heartbeatMs / 2;
   }
 
   /**
-   * Pre-votes are granted only after pending appends. Turns that ran meanwhile would all succeed at
+   * Pre-votes are granted only after pending appends. Slots that ran meanwhile would all succeed at
    * the same moment, and split the vote.
    */
   get dueAtMs(): number {
-    return this.context.raft.appendsInFlight > 0 ? Number.POSITIVE_INFINITY : this.turnAtMs;
+    return this.context.raft.appendsInFlight > 0 ? Number.POSITIVE_INFINITY : this.slotAtMs;
   }
 
-  /** Called before raft learns of a sync of the WAL. The turns begin again if they have waited. */
+  /** Called before raft learns of a sync of the WAL. The slots begin again if they have waited. */
   onSynced(): void {
     const { nowMs, raft } = this.context;
-    if (raft.appendsInFlight > 0) this.turnAtMs = Math.max(this.turnAtMs, nowMs + this.delayMs);
+    if (raft.appendsInFlight > 0) this.slotAtMs = Math.max(this.slotAtMs, nowMs + this.delayMs);
   }
 
   /** Called when a member refuses connections. Returns whether it was the leader, now forgotten. */
@@ -78,7 +78,7 @@ export class EarlyElection {
     this.lastHint = { term: raft.term, atMs: nowMs };
     raft.forgetLeader();
     // A learner may have been promoted without knowing it, and then its vote counts.
-    if (state.membership.voters().includes(id)) this.takeTurn();
+    if (state.membership.voters().includes(id)) this.takeSlot();
     // Another member got its hint first. To raft, the network has delayed a copy of its request.
     for (const { request, atMs } of ignored.values())
       if (nowMs - atMs < electionMs) this.onPreVote(request, atMs);
@@ -86,21 +86,21 @@ export class EarlyElection {
     return true;
   }
 
-  private takeTurn(): void {
+  private takeSlot(): void {
     const { id, nowMs, raft, state, reachable } = this.context;
     const rank = state.membership.voters().filter((voter) => voter < id && reachable.has(voter)).length;
-    this.delayMs = rank * this.turnMs;
-    this.turnAtMs = nowMs + this.delayMs;
+    this.delayMs = rank * this.slotMs;
+    this.slotAtMs = nowMs + this.delayMs;
     this.term = raft.term;
   }
 
-  /** Passes a pre-vote request to raft. Its sender has a whole turn from its arrival to win. */
+  /** Passes a pre-vote request to raft. Its sender has a whole slot from its arrival to win. */
   onPreVote(request: Message, atMs = this.context.nowMs): void {
     const { raft, state } = this.context;
     if (raft.leader === 0n) this.ignored.delete(request.from);
     else if (state.membership.voters().includes(request.from))
       this.ignored.set(request.from, { request, atMs });
-    this.turnAtMs = Math.max(this.turnAtMs, atMs + this.turnMs);
+    this.slotAtMs = Math.max(this.slotAtMs, atMs + this.slotMs);
     if (!this.outranks(request)) raft.step(request);
   }
 
@@ -116,11 +116,11 @@ export class EarlyElection {
     );
   }
 
-  /** Campaigns if the turn has come, unless a leader or another candidate has appeared. */
+  /** Campaigns if the slot has come, unless a leader or another candidate has appeared. */
   maybeCampaign(): void {
     const { nowMs, raft } = this.context;
     if (nowMs < this.dueAtMs) return;
-    this.turnAtMs = Number.POSITIVE_INFINITY;
+    this.slotAtMs = Number.POSITIVE_INFINITY;
     if (raft.leader !== 0n || raft.term !== this.term) return;
     this.campaignedAtMs = nowMs;
     raft.campaign();

@@ -48,7 +48,7 @@ export class LeaderForwarder {
   /** Requests that await a response from `forwardedTo`. */
   private readonly inFlight = new Set<PendingTask>();
   private forwardedTo = 0n;
-  /** Set when the member has stopped: the error for all further tasks. */
+  /** Once the member has stopped, all further tasks fail with this error. */
   private ended: Status | undefined;
 
   /** `timeoutMs`: the longest time that a task may take. */
@@ -113,7 +113,7 @@ export class LeaderForwarder {
     for (const item of this.inFlight) {
       if (item.task.request.kind === "promote") continue;
       this.inFlight.delete(item);
-      this.waiting.push({ ...item }); // A copy, so that a late response does not match it.
+      this.waiting.push({ ...item }); // A late response must not match the copy.
     }
   }
 
@@ -126,7 +126,10 @@ export class LeaderForwarder {
     if (leader === 0n || leader === id || nextTryMs > nowMs) return void this.waiting.push(item);
     this.inFlight.add(item);
     this.context.callPeer(leader, task.request, (response) => {
-      if (!this.inFlight.delete(item) || task.gone || task.onResponse(response)) return;
+      const wasInFlight = this.inFlight.delete(item);
+      if (!wasInFlight || task.gone) return;
+      const isFinal = task.onResponse(response);
+      if (isFinal) return;
       this.waiting.push({ task, deadlineMs, nextTryMs: this.context.nowMs + RETRY_MS });
     });
   }

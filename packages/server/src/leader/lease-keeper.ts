@@ -41,7 +41,7 @@ export class LeaseKeeper {
     if (this.nextCheckpointMs() <= nowMs) this.checkpoint();
   }
 
-  /** When it needs the next turn. Infinity if only an event can make work due. */
+  /** Returns when the next turn is needed, or Infinity if only an event can make work due. */
   nextWakeMs(): number {
     const expiryMs = this.state.lessor.nextExpiryMs();
     const revocationMs = expiryMs > this.nowMs ? expiryMs : this.pace.readyAtMs;

@@ -7,7 +7,7 @@
 
 /** Average number of revocations per millisecond. */
 const RATE_PER_MS = 24;
-/** Limit for one turn. */
+/** One turn revokes at most this many leases. */
 const BURST_MAX = 250;
 /** The smallest burst while more leases wait, because each turn has a fixed cost. */
 const BURST_MIN = 100;

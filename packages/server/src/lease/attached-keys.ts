@@ -36,14 +36,16 @@ export class AttachedKeys {
   }
 
   add(key: string): void {
-    if (this.keys.add(key)) this.onChange(key, 1);
+    const isNew = this.keys.add(key);
+    if (isNew) this.onChange(key, 1);
   }
 
   delete(key: string): void {
-    if (this.keys.delete(key)) this.onChange(key, -1);
+    const wasAttached = this.keys.delete(key);
+    if (wasAttached) this.onChange(key, -1);
   }
 
-  /** Sorted. Many calls share one list, until a key is added or deleted. */
+  /** Returns the keys in order. Many calls share one list, until a key is added or deleted. */
   list(): readonly string[] {
     this.listed ??= this.keys.toArray();
     return this.listed;

@@ -13,14 +13,14 @@ export interface LeaseRecord {
 export interface Lease {
   readonly id: bigint;
   readonly ttlSeconds: number;
-  /** From the last checkpoint; 0 if there was none, so that the whole TTL remains. */
+  /** The last checkpoint recorded this. It is 0 if there was none, and the whole TTL remains. */
   remainingTtlSeconds: number;
   /**
    * When the lease expires unless it is renewed. This field and the next four are valid only while
    * `expiry` is in the primary's heap.
    */
   expiresAtMs: number;
-  /** On the primary: its revocation has been proposed, so it can no longer be renewed. */
+  /** The primary has proposed the revocation, so the lease can no longer be renewed. */
   revoking: boolean;
   /**
    * On the primary: the number of the last checkpoint that was taken of this lease and that no

@@ -72,7 +72,7 @@ export type RenewResult = number | "not-found" | "expired" | "checkpointed" | "n
 
 export interface LeaseStatus {
   readonly ttlSeconds: number;
-  /** In whole seconds, truncated towards 0. Negative if the revocation is late. */
+  /** The time is truncated to whole seconds. It is negative if the revocation is late. */
   readonly remainingSeconds: number;
 }
 
@@ -85,7 +85,7 @@ export class Lessor {
   /** Checkpoints that the leader must write. */
   readonly checkpoints: LeaseCheckpoints;
   private primary = false;
-  /** On the primary: the time from which remaining TTLs counted when it was promoted. */
+  /** The primary has counted the remaining TTLs from this time since its promotion. */
   private startMs = 0;
   /**
    * On the primary: no renewal of a lease from before the promotion counts from an earlier time.
@@ -203,8 +203,10 @@ export class Lessor {
     let left = this.leases.size; // leases that are granted meanwhile may never end
     let slice: Lease[] = [];
     for (const lease of this.leases.values()) {
-      if (left-- === 0) break;
-      if (slice.push(lease) < SLICE_LEASES) continue;
+      if (left === 0) break;
+      left--;
+      slice.push(lease);
+      if (slice.length < SLICE_LEASES) continue;
       sorted.add(slice);
       slice = [];
       yield [];
@@ -246,7 +248,8 @@ export class Lessor {
 
   /** Runs a slice of the promotion, if there is one. */
   continuePromotion(): void {
-    if (this.promotion?.next().done) this.promotion = undefined;
+    const step = this.promotion?.next();
+    if (step?.done) this.promotion = undefined;
   }
 
   /**
@@ -262,7 +265,9 @@ export class Lessor {
     for (const lease of this.leases.values()) {
       if (leases.length === count) break; // The others were granted meanwhile.
       seconds[leases.length] = remainingSecondsOf(lease);
-      if (slice.push(leases.push(lease) - 1) < SLICE_LEASES) continue;
+      slice.push(leases.length);
+      leases.push(lease);
+      if (slice.length < SLICE_LEASES) continue;
       sorted.add(slice);
       slice = [];
       yield;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { utf8Bytes } from "@etcd-ts/base";
 import { type ConfChange, ConfChangeType } from "@etcd-ts/proto";
-import { rejectionOf } from "./change-rules.ts";
+import { changeError } from "./change-rules.ts";
 import { encodeMemberRecord, type MemberRecord } from "./member-record.ts";
 
 const A: MemberRecord = { id: 1n, peerUrls: ["http://a"], isLearner: false, name: "a", clientUrls: [] };
@@ -22,7 +22,7 @@ test("a member may keep its own URLs but not take those of another, in whatever 
       present: new Map(known.map((member) => [member.id, member])),
       removed: new Set<bigint>(),
     };
-    assert.equal(rejectionOf(members, update(A, "http://a", "http://c"), 1), undefined);
-    assert.equal(rejectionOf(members, update(A, "http://a", "http://b"), 1), "peerURL exists");
+    assert.equal(changeError(members, update(A, "http://a", "http://c"), 1), undefined);
+    assert.equal(changeError(members, update(A, "http://a", "http://b"), 1), "peerURL exists");
   }
 });

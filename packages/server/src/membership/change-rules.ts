@@ -21,7 +21,7 @@ export interface KnownMembers {
 }
 
 /** The reason why the change is rejected, or undefined. */
-export function rejectionOf(
+export function changeError(
   known: KnownMembers,
   change: ConfChange,
   maxLearners: number,
@@ -54,7 +54,7 @@ function isTaken(present: KnownMembers["present"], { id, peerUrls }: MemberRecor
   );
 }
 
-/** Whether {@link rejectionOf} can validate it. */
+/** Whether {@link changeError} can validate it. */
 export function isConfChange(change: ConfChange): boolean {
   switch (change.type) {
     case ConfChangeType.RemoveNode:

@@ -13,12 +13,12 @@
 import { equalBytes, utf8Bytes, utf8String } from "@etcd-ts/base";
 import type { ConfChange, ConfState } from "@etcd-ts/proto";
 import type { Backend, BucketName } from "@etcd-ts/storage";
-import { type MembershipError, rejectionOf } from "./change-rules.ts";
+import { changeError, type MembershipError } from "./change-rules.ts";
 import { goJsonString, parseGoJson } from "./go-json.ts";
 import { decodeMemberRecord, encodeMemberRecord, type MemberRecord, memberKey } from "./member-record.ts";
 
 export interface DowngradeInfo {
-  /** For example `3.6.0`. Empty if no downgrade was ever requested. */
+  /** The version is like `3.6.0`, or empty if no downgrade was ever requested. */
   readonly targetVersion: string;
   readonly enabled: boolean;
 }
@@ -29,7 +29,7 @@ const CLUSTER_VERSION_KEY = utf8Bytes("clusterVersion");
 const DOWNGRADE_KEY = utf8Bytes("downgrade");
 
 export class Membership {
-  /** By id. A changed member gets a new object. */
+  /** The records are keyed by id. A changed member gets a new object. */
   private readonly present = new Map<bigint, MemberRecord>();
   private readonly removedIds = new Set<bigint>();
   /** Replaced by each change of a member. */
@@ -67,7 +67,7 @@ export class Membership {
     this.onChanged();
   }
 
-  /** Sorted by id. */
+  /** Returns the members sorted by id. */
   list(): readonly MemberRecord[] {
     return this.cluster.members;
   }
@@ -84,7 +84,7 @@ export class Membership {
     return [...this.removedIds].sort((a, b) => (a < b ? -1 : 1));
   }
 
-  /** For example `3.7.0`. Undefined until the cluster has decided on a version. */
+  /** The version is like `3.7.0`, or undefined until the cluster has decided on a version. */
   get version(): string | undefined {
     return this.versionText;
   }
@@ -102,8 +102,8 @@ export class Membership {
   }
 
   /** The reason why the change is rejected, or undefined. */
-  rejectionOf(change: ConfChange, maxLearners: number): MembershipError | undefined {
-    return rejectionOf({ present: this.present, removed: this.removedIds }, change, maxLearners);
+  changeError(change: ConfChange, maxLearners: number): MembershipError | undefined {
+    return changeError({ present: this.present, removed: this.removedIds }, change, maxLearners);
   }
 
   add(member: MemberRecord): void {
@@ -206,7 +206,7 @@ function decodeDowngrade(text: string): DowngradeInfo {
 // is applied.
 
 export interface ClusterView {
-  /** Sorted by id, like the lists of ids. */
+  /** The members are sorted by id, like the lists of ids. */
   readonly members: readonly MemberRecord[];
   readonly voters: readonly bigint[];
   readonly learners: readonly bigint[];

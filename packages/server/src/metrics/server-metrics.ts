@@ -85,7 +85,7 @@ export class ServerMetrics {
 
   /** Time to apply a request, by field of InternalRaftRequest. */
   readonly applies = new OperationTable(APPLY_SECONDS);
-  /** From the proposal of a request, or the arrival of a read, to its end. */
+  /** A request is timed from its proposal, and a read from its arrival. */
   readonly requests = new OperationTable(DISK_SECONDS);
   readonly writes: WriteTimes;
   readonly ranges = new Histogram(APPLY_SECONDS);

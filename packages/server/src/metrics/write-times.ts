@@ -133,7 +133,7 @@ export interface FollowerPosition {
  */
 export class FollowerTimes {
   position: FollowerPosition;
-  /** From the leader's append until the leader learns that the follower has it on its disk. */
+  /** Measures from the leader's append until it learns that the follower has it on its disk. */
   readonly durable = new Histogram(APPLY_SECONDS);
   /** The last entry of the append that is followed. 0 if there is none. */
   private index = 0;

@@ -83,9 +83,9 @@ export interface Effects {
   commit: CommitBatch | undefined;
   fetch: PageFetch | undefined;
   readonly snapshots: SnapshotCommand[];
-  /** For the database's threads, in order. */
+  /** The database's threads execute these in order. */
   readonly commands: StorageCommand[];
-  /** For the thread that writes checkpoints, in order. */
+  /** The thread that writes checkpoints executes these in order. */
   readonly checkpointCommands: CheckpointCommand[];
   /**
    * There is more work that needs no event. Step `turn-end` again after the sockets have been read.

@@ -100,7 +100,7 @@ export class LogAppends {
    * is not above the commit index of a hard state.
    */
   addSnapshot({ index, term, confState }: SnapshotRecord): void {
-    // One from the leader is newer, or will follow. The last one in the log must be the newest.
+    // A snapshot from the leader is newer, or will follow, and the log's last must be its newest.
     if (this.held.length > 0 || index < this.savedIndex) return;
     assert(index <= this.raft.log.committed, "a snapshot contains only committed entries");
     const snapshot = { index, term, confState };

@@ -22,12 +22,12 @@ export interface MemberOptions {
   readonly maxLearners: number;
   /** Default: true. */
   readonly initialElectionTickAdvance?: boolean;
-  /** Requires pre-vote. Default: false. */
+  /** An early election requires pre-vote. Default: false. */
   readonly earlyElection?: boolean;
   readonly strictReconfigCheck: boolean;
   /** How often checkpoints of the index are written. Undefined: none is written or read. */
   readonly checkpointPace: CheckpointPace | undefined;
-  /** How many keys a slice of a large write visits before other work gets a turn. */
+  /** How many keys a slice of a large write visits before other work can run. */
   readonly applySliceKeys: number;
   /** Size limit of a batch of proposals and of an append to a follower. Default: 1 MiB. */
   readonly appendBytesMax?: number;
@@ -35,11 +35,11 @@ export interface MemberOptions {
   readonly watchProgressIntervalMs: number;
   /** `--backend-batch-interval` and `--backend-batch-limit`. */
   readonly batchPace?: BatchPace;
-  /** Lowers `BYTES_UNCOMMITTED` for a member with little memory. */
+  /** Applying pauses at this many bytes that the database lacks. Default: `BYTES_UNCOMMITTED`. */
   readonly uncommittedBytesMax?: number;
-  /** The value of `LOG_BYTES_RETAINED`. Default: no limit. */
+  /** At most this many bytes of applied entries stay in memory. Default: no limit. */
   readonly logBytesMax?: number;
-  /** Replaces `LOG_BYTES_FOLLOWED`. */
+  /** Lagging followers may keep this many bytes in the log. Default: `LOG_BYTES_FOLLOWED`. */
   readonly followedBytesMax?: number | undefined;
   /** The memory of all connections, for which large reads wait. Default: no limit. */
   readonly clientMemory?: ClientMemory;
@@ -53,7 +53,7 @@ export interface MemberOptions {
   readonly clock?: Clock;
   /** The log for operators. */
   readonly logger?: Logger;
-  /** Notified of slow requests. */
+  /** Slow requests are reported to this. */
   readonly slow?: SlowRequests;
   /** The path of the database in log lines. */
   readonly databasePath?: string;

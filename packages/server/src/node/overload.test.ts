@@ -1,4 +1,4 @@
-/** Heavy clients wait their turn, and others do not wait for them. */
+/** Heavy clients wait for their share, and others do not wait for them. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { ByteBudget, utf8Bytes } from "@etcd-ts/base";

@@ -41,7 +41,7 @@ import { messageError } from "./received-message.ts";
 
 /** How many applied entries stay in memory if there are no followers. */
 const CATCH_UP_ENTRIES_ALONE = 100;
-/** Large ones go earlier. */
+/** Without followers, the log is also trimmed whenever it has grown by this many bytes. */
 const CATCH_UP_BYTES_ALONE = 4 * 1024 * 1024;
 /** The log is trimmed only when it has this many entries too many. */
 const TRIM_ENTRIES_MAX = 1000;
@@ -62,9 +62,9 @@ export interface RaftStart {
   readonly preVote: boolean;
   /** `--snapshot-catchup-entries`: how many applied entries stay in memory for slow followers. */
   readonly snapshotCatchupEntries: number;
-  /** The value of `LOG_BYTES_RETAINED`. Default: no limit. */
+  /** At most this many bytes of applied entries stay in memory. Default: no limit. */
   readonly logBytesMax?: number | undefined;
-  /** Replaces `LOG_BYTES_FOLLOWED`. */
+  /** Lagging followers may keep this many bytes in the log. Default: `LOG_BYTES_FOLLOWED`. */
   readonly followedBytesMax?: number | undefined;
   readonly hardState: HardState;
   /**
@@ -114,7 +114,7 @@ export class RaftDriver {
   private readonly applying: { readonly index: number; readonly message: Message }[] = [];
   /** The log need not be trimmed before this index is applied. */
   private nextTrimIndex = 0;
-  /** Of committed entries. */
+  /** These count the bytes of the entries committed since the log was last trimmed, or measured. */
   private bytesSinceTrim = 0;
   private bytesSinceMeasured = 0;
   /** For each other member, the time of its last response to this member as the leader. */
@@ -416,9 +416,9 @@ export class RaftDriver {
   }
 
   /**
-   * The same for too many bytes. A follower that is catching up may cost twice the limit. The
-   * entries after a snapshot in transfer always stay: without them its receiver would need another
-   * snapshot, and never catch up under load.
+   * Returns the index up to which the log has too many bytes. A follower that is catching up may
+   * cost twice the limit. The entries after a snapshot in transfer always stay: without them its
+   * receiver would need another snapshot, and never catch up under load.
    */
   private excessBySize(neededIndex: number): number {
     const { logBytesMax } = this;

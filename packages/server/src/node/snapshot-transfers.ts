@@ -67,7 +67,7 @@ export class SnapshotTransfers {
   }
 
   private send(message: Message, transfer: Transfer): void {
-    // Only `onEnd` releases the root. If it missed this one, no page would ever be reused.
+    // Only `onEnd` releases the root. If it missed this transfer, no page would ever be reused.
     assert(this.byMember.get(message.to) === transfer, "a member gets one snapshot at a time");
     const pinned = this.context.state.pinCommitted();
     const { index, term, confState, data } = snapshotOf(pinned.contents);

@@ -345,7 +345,7 @@ export class StateMachine implements ApplierContext {
     if (effects.commit !== undefined) this.committing = contentsOf(this);
   }
 
-  /** When it needs the next turn. Infinity if only an event can make work due. */
+  /** Returns when the next turn is needed, or Infinity if only an event can make work due. */
   nextWakeMs(): number {
     return Math.min(this.checkpoints.wakeAtMs, this.compactions.nextWakeMs());
   }

@@ -83,8 +83,8 @@ export class TurnLoop {
   }
 
   /**
-   * Everything that can produce a proposal or a read runs first. Raft then gets all of them at once,
-   * so that the turn costs one append and one ReadIndex request.
+   * Everything that can produce a proposal or a read runs first. Raft then gets all of them at
+   * once, so that the turn costs one append and one ReadIndex request.
    */
   private onTurnEnd(): void {
     const { elections, reads, writes, leaderDuties, forwarder, nowMs } = this.member;
@@ -112,11 +112,10 @@ export class TurnLoop {
   private onTick(): void {
     const { member } = this;
     const { nowMs, state, raft } = member;
-    // A stall of the process is recorded first, so that nothing below trusts an old leadership.
     member.leadership.onTick(nowMs);
     member.forwarder.onTick(nowMs);
-    raft.tick();
     // The tick can depose this leader or end its transfer, and the parts below must see that.
+    raft.tick();
     member.elections.onTick();
     this.publish();
     member.leaderDuties.onTick();
@@ -246,8 +245,8 @@ export class TurnLoop {
     if (hasWatchWork) member.wake();
     if (!isAwaited) member.state.persist();
 
-    // 4. All readers have run, so one fetch covers the pages that any of them missed. Only now is it
-    // known what is left for another turn, which files are unused, and when more work is due.
+    // 4. All readers have run, so one fetch covers the pages that any of them missed. Only now is
+    // it known what is left for another turn, which files are unused, and when more work is due.
     this.fetchPages();
     if (member.turnTasks.length > 0 || writes.hasWork) member.wake();
     snapshotInstall.closeFiles(member.backend);
@@ -258,8 +257,8 @@ export class TurnLoop {
       watches.nextWakeMs(),
     );
 
-    // 5. A change of leader fails the unconfirmed reads. It is noticed last, so that the read states
-    // of stage 1 have confirmed all that they can.
+    // 5. A change of leader fails the unconfirmed reads. It is noticed only now, so that the read
+    // states of stage 1 have confirmed all that they can.
     this.noticeLeader();
   }
 

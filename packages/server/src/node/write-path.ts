@@ -18,7 +18,7 @@ import {
 } from "@etcd-ts/proto";
 import type { Logger as RaftLogger } from "@etcd-ts/raft";
 import { settleWithError } from "../apply/settle.ts";
-import { rejectionOf } from "../auth/permission-check.ts";
+import { authorizationError } from "../auth/permission-check.ts";
 import { requiredPermissions } from "../auth/required-permissions.ts";
 import { ENTRIES_BEHIND, WRITE_BYTES_WAITING, WRITES_WAITING } from "../limits.ts";
 import { checkVoterChange } from "../membership/reconfiguration-rules.ts";
@@ -81,7 +81,7 @@ export class WritePath {
   private lostLeader = { id: 0n, atMs: 0 };
   /** The ids of the proposals that this member has made in one term, the last included. */
   private proposed = { term: 0, firstId: 0, lastId: 0 };
-  /** Those of them that went to a leader whose process has ended since. */
+  /** These proposals went to a leader whose process has ended since. */
   private orphaned: (WritePath["proposed"] & { readonly leader: bigint }) | undefined;
   /** When this member last became the leader. */
   private electedAtMs = Number.NEGATIVE_INFINITY;
@@ -145,8 +145,10 @@ export class WritePath {
   private passForwarded(): void {
     if (!this.leaderAccepts) return;
     const { raft, nowMs, requestTimeoutMs } = this.context;
-    for (const entries of this.forwarded.takeSince(nowMs - requestTimeoutMs))
-      if (!raft.isLeader || entries.every((entry) => this.admitForwarded(entry))) raft.propose(entries);
+    for (const entries of this.forwarded.takeSince(nowMs - requestTimeoutMs)) {
+      const isAdmitted = raft.isLeader ? entries.every((entry) => this.admitForwarded(entry)) : true;
+      if (isAdmitted) raft.propose(entries);
+    }
   }
 
   /**
@@ -204,7 +206,7 @@ export class WritePath {
   private denialOf({ client, field, username = "", authRevision = 0 }: Proposal): Status | undefined {
     const need = requiredPermissions(field).beforeProposing;
     if (client === undefined || need === "nothing") return undefined;
-    return rejectionOf(this.context.state.auth, { user: username, authRevision }, need);
+    return authorizationError(this.context.state.auth, { user: username, authRevision }, need);
   }
 
   /** Proposes the next change of the membership if it is due. */
@@ -238,7 +240,8 @@ export class WritePath {
     this.batchAppends.shift();
     this.batchAppends.push(raft.lastAppend + 1);
     metrics.writes.onProposed(proposals[0]!.proposedAtMs);
-    if (raft.propose(encodeProposals(proposals, ids))) return;
+    const isAccepted = raft.propose(encodeProposals(proposals, ids));
+    if (isAccepted) return;
     metrics.proposalsFailed += proposals.length;
     for (const proposal of proposals) settleWithError(proposal, ERRORS.proposalDropped);
   }
@@ -361,7 +364,7 @@ export class WritePath {
       this.giveUp(proposal, this.timeoutSince(proposal.proposedAtMs));
   }
 
-  /** Why a write that was proposed at this time has no response. */
+  /** Returns why a write that was proposed at this time has no response. */
   private timeoutSince(proposedAtMs: number): Status {
     const { id, raft, state, reachable } = this.context;
     const untilElectedMs = this.electedAtMs - proposedAtMs;

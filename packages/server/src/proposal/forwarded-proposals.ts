@@ -20,7 +20,7 @@ export class ForwardedProposals {
     return this.waiting.length === 0;
   }
 
-  /** `entries`: those of one message. */
+  /** Adds the entries of one message. */
   add(from: bigint, entries: readonly Entry[], nowMs: number): void {
     const bytes = this.bytes + bytesOf(entries);
     if (bytes > FORWARDED_BYTES_WAITING) return;

@@ -47,7 +47,8 @@ export class MembershipChanges {
 
   /** Queues a change. One that already fails its check is rejected without waiting for a leader. */
   add(change: MembershipChange): void {
-    if (admit(change)) this.waiting.push(change);
+    const isAdmitted = admit(change);
+    if (isAdmitted) this.waiting.push(change);
   }
 
   /** Whether a change can be proposed now. */
@@ -60,7 +61,9 @@ export class MembershipChanges {
     while (this.isDue) {
       const change = this.waiting.shift()!;
       const { type, nodeId, waiter } = change;
-      if (waiter.gone || !admit(change)) continue;
+      if (waiter.gone) continue;
+      const isAdmitted = admit(change);
+      if (!isAdmitted) continue;
       const id = this.ids.whole(this.ids.next());
       const context = change.context === "" ? undefined : utf8Bytes(change.context);
       this.inFlight = { id, waiter, proposedAtMs: nowMs };

@@ -88,7 +88,7 @@ export class InternalProposal<F extends RaftField = RaftField> implements Propos
     this.onEnd = onEnd;
   }
 
-  /** `authRevision`: the current one. */
+  /** `authRevision` must be the current revision of the auth store. */
   proposeAsRoot(authRevision: number): void {
     this.username = ROOT;
     this.authRevision = authRevision;

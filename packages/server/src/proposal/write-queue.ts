@@ -28,7 +28,7 @@ class Lane {
   waiting: Proposal[] = [];
   /** How many of `waiting` are in the append that is being filled. Shifting each would be O(n). */
   selected = 0;
-  /** Of the waiting writes. */
+  /** The waiting writes have this total weight. */
   weight = 0;
   weightInFlight = 0;
   deficit = 0;
@@ -63,7 +63,7 @@ export class WriteQueue {
   /** The newest writes, which are in no lane yet. */
   private arrivals: Proposal[] = [];
   private readonly own = new Lane(undefined);
-  /** Of connections with writes that wait or are in flight. The first has the next turn. */
+  /** Each connection with writes waiting or in flight has a lane. The first is served next. */
   private readonly lanes = new Map<object, Lane>();
   /** Undefined if it must be searched again. */
   private heaviest: Lane | undefined;

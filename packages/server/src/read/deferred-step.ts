@@ -1,6 +1,6 @@
 /**
  * A long step of a call that is not a read of the store. It waits in the queue of long reads, so
- * clients take turns with their steps, and a turn that is already long starts no further one.
+ * clients' steps run round-robin, and a turn that is already long starts no further one.
  */
 
 import { Code, errorMessage } from "@etcd-ts/base";

@@ -7,8 +7,9 @@
  *   fails calls.
  * - One larger read continues too: the head. It pauses while unread responses occupy the memory
  *   that it needs, and drops those whose clients read too slowly (`READ_PAUSE_MS`).
- * - The others give up their data and their revision, and wait to become the head. Connections take
- *   turns. One thread collects all responses, so running them one by one costs little throughput.
+ * - The others give up their data and their revision, and wait to become the head. Connections are
+ *   served round-robin. One thread collects all responses, so running them one by one costs little
+ *   throughput.
  */
 
 import { type ByteBudget, FairQueue } from "@etcd-ts/base";

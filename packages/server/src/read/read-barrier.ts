@@ -19,7 +19,7 @@ const RESEND_MS = 500;
 
 interface Round {
   readonly reads: Read[];
-  /** All contexts that were sent. Any of them may be served. */
+  /** A response to any of the contexts that were sent confirms the round. */
   readonly contexts: number[];
   sentAtMs: number;
 }
@@ -112,7 +112,8 @@ export class ReadBarrier {
   releaseCanceled(): void {
     for (const reads of [this.next, this.round?.reads ?? []]) {
       reads.forEach((read, i) => {
-        if (closeIfCanceled(read)) reads[i] = placeholder(read.arrivedAtMs);
+        const isCanceled = closeIfCanceled(read);
+        if (isCanceled) reads[i] = placeholder(read.arrivedAtMs);
       });
     }
     this.confirmed = this.confirmed

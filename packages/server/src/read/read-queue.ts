@@ -21,7 +21,7 @@ import { type ClientMemory, ReadAdmission } from "./read-admission.ts";
 const SLICES_PER_TURN = 8;
 
 export class ReadQueue {
-  /** By the number of the fetch. */
+  /** The reads that wait for pages are keyed by the number of their fetch. */
   private readonly waiting = new Map<number, Read[]>();
   /** Number of reads in `waiting`. */
   private waitingCount = 0;
@@ -77,12 +77,16 @@ export class ReadQueue {
       read.close();
       return this.release(read);
     }
-    if (!this.admission.admit(read)) return;
+    const mayRun = this.admission.admit(read);
+    if (!mayRun) return;
     const outer = switchActivity(read.call);
     const progress = read.run(this.turn);
     switchActivity(outer);
     if (progress !== "miss" && progress !== "more") this.release(read);
-    else if (!this.admission.admit(read)) return;
+    else {
+      const mayContinue = this.admission.admit(read);
+      if (!mayContinue) return;
+    }
     switch (progress) {
       case "miss":
         if (this.waitingCount + this.missed.length < READS_WAITING) this.missed.push(read);

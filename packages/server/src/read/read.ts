@@ -43,7 +43,7 @@ export interface Read {
   readonly neededBytes?: number | undefined;
   /** Releases what it has collected and not sent, because it must wait for memory. */
   setAside?(): void;
-  /** The client's connection. Clients take turns with their long reads. */
+  /** The client's connection. The long reads of different clients run round-robin. */
   readonly client?: object | undefined;
   /** Whether a part of the response was sent, so that the read cannot start again. */
   readonly isPartlySent?: boolean | undefined;

@@ -149,8 +149,9 @@ function admit(
   if (screened === "large") return admitLarge(context, row, call, bytes, handle);
   if (screened !== undefined) return reject(call, screened);
   const request = decodeFor(member, row, call, bytes);
-  if (request !== undefined && passesChecks(context, row, call, request))
-    dispatch(member, row, call, request, handle);
+  if (request === undefined) return;
+  const isAdmitted = passesChecks(context, row, call, request);
+  if (isAdmitted) dispatch(member, row, call, request, handle);
 }
 
 function admitLarge(
@@ -167,7 +168,8 @@ function admitLarge(
     if (request !== undefined) later(() => check(request));
   };
   const check = (request: unknown) => {
-    if (passesChecks(context, row, call, request)) later(() => dispatch(member, row, call, request, handle));
+    const isAdmitted = passesChecks(context, row, call, request);
+    if (isAdmitted) later(() => dispatch(member, row, call, request, handle));
   };
   authorize(member, call, "user", () => later(decode));
 }

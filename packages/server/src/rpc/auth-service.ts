@@ -22,7 +22,7 @@ import {
   sizeOfPermission,
 } from "@etcd-ts/proto";
 import type { Passwords } from "../auth/passwords.ts";
-import { rejectionOf } from "../auth/permission-check.ts";
+import { authorizationError } from "../auth/permission-check.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import { BarrierRead } from "../read/read.ts";
 import { type MethodRow, replicated, unary } from "./admission.ts";
@@ -128,7 +128,7 @@ function hashForAdmin(
       },
     });
   }, call);
-  readFor(member, call, read, (_, identity) => rejectionOf(member.auth, identity, "admin"));
+  readFor(member, call, read, (_, identity) => authorizationError(member.auth, identity, "admin"));
 }
 
 const QUERIES: readonly MethodRow[] = [
@@ -192,7 +192,9 @@ function query<Request>(
     access: "per-request",
     handle(member, call, request) {
       readFor(member, call, new ChunkedRead(call, true, () => encode(member, request)), (_, identity) =>
-        isOpenTo(member, identity.user, request) ? undefined : rejectionOf(member.auth, identity, "admin"),
+        isOpenTo(member, identity.user, request)
+          ? undefined
+          : authorizationError(member.auth, identity, "admin"),
       );
     },
   });

@@ -18,12 +18,12 @@ import {
 } from "@etcd-ts/proto";
 import { alarmError } from "../apply/request.ts";
 import {
+  authorizationError,
   checkPermissions,
   type Identity,
   isAuthenticated,
   NOBODY,
   PermissionCheck,
-  rejectionOf,
 } from "../auth/permission-check.ts";
 import { type Need, requiredPermissions } from "../auth/required-permissions.ts";
 import type { ServedMember } from "../node/served-member.ts";
@@ -137,14 +137,14 @@ export function identify(
   if (!waits) onRejected(ERRORS.invalidAuthToken);
 }
 
-/** All anonymous connections together take turns with the other clients, as one of them. */
+/** All anonymous connections together get the share of one client. */
 const ANONYMOUS_CLIENT = {};
 
 function clientOf({ peer }: CalledBy): object {
   return peer.gate?.isAnonymous ? ANONYMOUS_CLIENT : peer;
 }
 
-/** Waits in the queue of long reads, runs a slice whenever it is its turn, and then continues. */
+/** Waits in the queue of long reads, runs a slice whenever it is served, and then continues. */
 class SlicedStep implements Read {
   readonly linearizable = false;
   arrivedAtMs = 0;
@@ -171,8 +171,11 @@ class SlicedStep implements Read {
 
   run(turn: ReadTurn): ReadProgress {
     // A burst of calls would run all slices in the turn of its arrival.
-    const isDone = this.hasWaited && turn.time(() => this.slices.next()).done;
-    this.hasWaited = true;
+    if (!this.hasWaited) {
+      this.hasWaited = true;
+      return "more";
+    }
+    const isDone = turn.time(() => this.slices.next()).done;
     if (isDone) turn.time(this.onDone);
     return isDone ? "done" : "more";
   }
@@ -324,14 +327,16 @@ class CheckedRead implements Read {
     if ("after" in found) {
       const untilMs = arrivedAtMs + member.requestTimeoutMs;
       const resume = onceOrOnCancel(call, () => member.resumeRead(this));
-      if (member.logins.wait(found.after, untilMs, resume)) return "suspended";
+      const isWaiting = member.logins.wait(found.after, untilMs, resume);
+      if (isWaiting) return "suspended";
     }
     const { merge } = this;
     if (merge === undefined && "user" in found) {
       this.merge = member.auth.preparationFor(found.user) ?? "done";
       if (this.merge !== "done") return "more";
     } else if (typeof merge === "object") {
-      if (turn.time(() => merge.next()).done) this.merge = "done";
+      const { done } = turn.time(() => merge.next());
+      if (done) this.merge = "done";
       return "more";
     }
     const rejection = this.checkCaller(found);
@@ -377,7 +382,7 @@ export function authorize(
     member,
     call,
     (identity) => {
-      const rejection = rejectionOf(member.auth, identity, need);
+      const rejection = authorizationError(member.auth, identity, need);
       if (rejection === undefined) then(identity);
       else onRejected(rejection);
     },

@@ -12,7 +12,7 @@ import { CallMemory, reject, respond } from "./unary.ts";
 /** Yields the chunks of a response. Returns the last one, or the reason for a rejection. */
 export type ChunkedResponse = Generator<Uint8Array, Uint8Array | Status>;
 
-/** About how much of a list one chunk contains at most. */
+/** A chunk of a list ends at about this many items, or bytes. */
 const CHUNK_ITEMS = 2000;
 const CHUNK_BYTES = 256 * 1024;
 
@@ -99,7 +99,7 @@ function endOfChunk<Item>(items: readonly Item[], from: number, sizeOf: (item: I
   return to;
 }
 
-/** For names and keys. */
+/** Returns the size of a name or a key. */
 export function lengthOf({ length }: { readonly length: number }): number {
   return length;
 }

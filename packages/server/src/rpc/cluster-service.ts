@@ -16,7 +16,7 @@ import {
   type MemberListRequest,
   type Method,
 } from "@etcd-ts/proto";
-import { rejectionOf } from "../auth/permission-check.ts";
+import { authorizationError } from "../auth/permission-check.ts";
 import type { MemberRecord } from "../membership/member-record.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import type { ChangeWaiter } from "../proposal/membership-changes.ts";
@@ -102,7 +102,7 @@ function onMemberList(member: ServedMember, call: UnaryCall, request: MemberList
   const read = new ChunkedRead(call, request.linearizable, () =>
     encodeMembers(member, member.membership.list()),
   );
-  readFor(member, call, read, (_, identity) => rejectionOf(member.auth, identity, "user"));
+  readFor(member, call, read, (_, identity) => authorizationError(member.auth, identity, "user"));
 }
 
 function encodeMembers(member: ServedMember, members: readonly MemberRecord[]): Uint8Array {

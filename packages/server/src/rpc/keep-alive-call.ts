@@ -175,7 +175,8 @@ export class KeepAliveCall implements StreamListener {
 
   private respond(id: bigint, ttlSeconds: number): void {
     const { response, call } = this;
-    if (call.sendInto(response.of(id, ttlSeconds), writeResponse, response)) return;
+    const hasRoom = call.sendInto(response.of(id, ttlSeconds), writeResponse, response);
+    if (hasRoom) return;
     this.full = true;
     call.pause();
   }

@@ -112,7 +112,7 @@ function hasNoKeys({ compare, success, failure }: TxnRequest): boolean {
   );
 }
 
-/** For a read-only txn. A txn without operations is serializable. */
+/** The txn must be read-only. A txn without operations is serializable. */
 function isSerializable(request: TxnRequest): boolean {
   return [request.success, request.failure].every((ops) =>
     ops.every((op) => op.case === "requestRange" && op.value.serializable),

@@ -106,7 +106,7 @@ function statusErrors(member: ServedMember): string[] {
   return member.hasLeader ? alarms : [ERRORS.noLeader.message, ...alarms];
 }
 
-/** In upstream's protobuf text, which leaves out fields with default values. */
+/** Returns upstream's protobuf text, which leaves out fields with default values. */
 function alarmText(alarm: AlarmRecord): string {
   const fields: string[] = [];
   if (alarm.memberId !== 0n) fields.push(`memberID:${alarm.memberId}`);

@@ -11,7 +11,7 @@ import {
   writeSnapshotResponse,
 } from "@etcd-ts/proto";
 import type { SnapshotChunk } from "@etcd-ts/storage";
-import { rejectionOf } from "../auth/permission-check.ts";
+import { authorizationError } from "../auth/permission-check.ts";
 import type { SnapshotConsumer, SnapshotJob } from "../disk/storage-jobs.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import { identify } from "./authorization.ts";
@@ -50,7 +50,12 @@ export class SnapshotStream implements SnapshotConsumer, ServerStreamListener {
       job.end();
       call.end(error.code, error.message);
     };
-    identify(member, call, (identity) => onChecked(rejectionOf(member.auth, identity, "admin")), onChecked);
+    identify(
+      member,
+      call,
+      (identity) => onChecked(authorizationError(member.auth, identity, "admin")),
+      onChecked,
+    );
   }
 
   private begin(bytes: number): void {

@@ -94,7 +94,7 @@ export class TaskRead implements Read {
   private readonly memory: CallMemory;
   readonly call: UnaryCall;
   private readonly member: ServedMember;
-  /** Its type in the metrics: READ_RANGE or READ_TXN. */
+  /** The metrics count the read as this type: READ_RANGE or READ_TXN. */
   private readonly kind: number;
   private readonly begin: () => ReadTask;
 

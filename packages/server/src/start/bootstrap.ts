@@ -39,7 +39,7 @@ export function bootstrapCluster(name: string, members: readonly InitialMember[]
   };
 }
 
-/** Sorted by id. */
+/** Returns the records sorted by id. */
 export function initialMemberRecords(
   members: readonly InitialMember[],
   token: string,

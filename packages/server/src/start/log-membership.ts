@@ -7,7 +7,7 @@
 import { EMPTY_BYTES } from "@etcd-ts/base";
 import { ConfChangeType, decodeConfChange, type Entry, EntryType, RaftRequestField } from "@etcd-ts/proto";
 import { decodeRaftRequest, v2UserRequest } from "../apply/raft-request.ts";
-import { isConfChange, memberContextOf, rejectionOf } from "../membership/change-rules.ts";
+import { changeError, isConfChange, memberContextOf } from "../membership/change-rules.ts";
 import type { MemberRecord } from "../membership/member-record.ts";
 
 /** The limit of 3.4, which has no `--max-learners`. */
@@ -48,7 +48,7 @@ function change(
   maxLearners: number,
 ): void {
   const change = decodeConfChange(entry.data ?? EMPTY_BYTES);
-  if (!isConfChange(change) || rejectionOf({ present, removed }, change, maxLearners) !== undefined) return;
+  if (!isConfChange(change) || changeError({ present, removed }, change, maxLearners) !== undefined) return;
   const { nodeId, type } = change;
   if (type === ConfChangeType.RemoveNode) {
     present.delete(nodeId);

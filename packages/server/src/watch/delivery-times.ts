@@ -28,7 +28,7 @@ export class DeliveryTimes {
   private changes = 0;
   private beganAtMs = 0;
   private responsesBefore = 0;
-  /** Time for one response at the last change that was timed. */
+  /** One response took this long at the last change that was timed. */
   private seconds = 0;
   private settledResponses = 0;
   private settledEvents = 0;
@@ -41,7 +41,9 @@ export class DeliveryTimes {
    * Called before a change is delivered. If it returns true, {@link end} must be called afterwards.
    */
   begin(counts: DeliveryCounts): boolean {
-    if (this.changes++ % TIMED_EVERY > 0) return false;
+    const isTimed = this.changes % TIMED_EVERY === 0;
+    this.changes++;
+    if (!isTimed) return false;
     this.beganAtMs = this.histograms.clock.nowMs();
     this.responsesBefore = counts.responsesSent;
     return true;

@@ -84,7 +84,10 @@ export class Delivery {
       switchActivity(stream.sink);
     if (size >= this.fragmentBytes && hi - lo > 1 && watcher.has(WatchFlag.FRAGMENT)) {
       this.fragments(watcher, events, lo, hi, revision);
-    } else if (!this.sendShared(stream, size) && !stream.closed) this.onFull(stream);
+    } else {
+      const hasRoom = this.sendShared(stream, size);
+      if (!hasRoom && !stream.closed) this.onFull(stream);
+    }
     // failpoint: beforeSendWatchResponse sleeps failpoints.blockStream(this, stream, ms)
   }
 
@@ -143,7 +146,8 @@ export class Delivery {
       }
       response.fragment = response.hi < hi;
       const { stream } = watcher;
-      if (!stream.sink.sendParts(response.toParts()) && !stream.closed) this.onFull(stream);
+      const hasRoom = stream.sink.sendParts(response.toParts());
+      if (!hasRoom && !stream.closed) this.onFull(stream);
       response.lo = response.hi;
     }
   }
@@ -155,7 +159,8 @@ export class Delivery {
 
   private send(stream: WatchStream): void {
     const size = this.response.size();
-    if (!stream.sink.sendInto(size, writeWatchResponse, this.response) && !stream.closed) this.onFull(stream);
+    const hasRoom = stream.sink.sendInto(size, writeWatchResponse, this.response);
+    if (!hasRoom && !stream.closed) this.onFull(stream);
   }
 
   private onFull(stream: WatchStream): void {

@@ -3,7 +3,7 @@
  *
  * A revision cannot be split, so a batch grows beyond its limit until the revision ends. A million
  * events in the lists of thousands of sets would take gigabytes. The rest of such a revision is
- * therefore kept once, as the overflow, and a set selects its events from it when its turn comes.
+ * therefore kept once, as the overflow, and a set selects its events from it when it is served.
  * A long list is packed into blocks at the same time.
  */
 

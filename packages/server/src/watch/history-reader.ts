@@ -71,7 +71,7 @@ export class HistoryReader {
       left = budget - this.addToBatch(group, event);
     } else if (group.main >= this.eventLog.completeFrom) left = this.readLog(group, lastRevision, budget);
     else left = this.readRecords(group, budget);
-    group.recordsOfTurn += budget - left;
+    group.recordsOfShare += budget - left;
     return group.unknown.length > 0 ? this.lookUpUnknown(group, left) : left;
   }
 
@@ -110,7 +110,8 @@ export class HistoryReader {
         const event = events[group.sub]!;
         budget -= 1 + keyCost(event.key.length);
         group.sub++;
-        if (this.findSets(group, event.key)) budget -= this.addToBatch(group, event);
+        const isWatched = this.findSets(group, event.key);
+        if (isWatched) budget -= this.addToBatch(group, event);
         if (group.unfinished !== undefined) return budget;
       }
       group.main++;
@@ -162,11 +163,13 @@ export class HistoryReader {
     if (end === start) return 0;
     const keyStart = keyStartAt(bytes, start);
     const key = asBuffer(bytes).latin1Slice(keyStart, keyStart + keyLengthAt(bytes, start));
-    if (!this.findSets(group, key)) return 0;
+    const isWatched = this.findSets(group, key);
+    if (!isWatched) return 0;
     if (tombstone) {
       return this.addToBatch(group, this.encoder.encodeTombstone(revision, key, bytes, start, end));
     }
-    if (!parseKeyValue(bytes, start, end))
+    const isValid = parseKeyValue(bytes, start, end);
+    if (!isValid)
       throw new DatabaseError(`a record of revision ${revision} in bucket "key" is no key-value pair`);
     const isCreate = parsed.create === revision;
     const event = this.encoder.encode(revision, key, false, isCreate, bytes, start, end);

@@ -23,8 +23,8 @@ export interface WatchLimits {
   readonly groupWatchersMax: number;
   /** Watchers read together if their positions are in the same window of this many revisions. */
   readonly windowRevisions: number;
-  /** How many records a group reads before others get a turn. */
-  readonly groupTurnRecords: number;
+  /** A group's share: it reads this many records before the next group reads. */
+  readonly groupShareRecords: number;
   /** How many different revisions one response with older events may contain. */
   readonly responseRevisionsMax: number;
   /**
@@ -65,7 +65,7 @@ export const DEFAULT_WATCH_LIMITS: WatchLimits = {
   activeGroupsMax: 4,
   groupWatchersMax: 4096,
   windowRevisions: 1000,
-  groupTurnRecords: 50_000,
+  groupShareRecords: 50_000,
   responseRevisionsMax: 1000,
   batchBytesMax: 8 * MIB,
   slowBatchBytesMax: 64 * KIB,

@@ -219,7 +219,8 @@ export class LiveDelivery implements ChangeListener {
     const { stream } = watcher;
     if (stream.closed) return;
     if (stream.blocked) return this.groups.moveToVictims(watcher, revision);
-    if (watcher.has(WatchFlag.PREV_KV) && !this.knowPrevious(events)) {
+    const isComplete = watcher.has(WatchFlag.PREV_KV) ? this.lookUpPrevious(events) : true;
+    if (!isComplete) {
       this.groups.fallBehind(watcher, revision);
       return this.parts.wake();
     }
@@ -227,7 +228,7 @@ export class LiveDelivery implements ChangeListener {
     watcher.next = revision + 1;
   }
 
-  private knowPrevious(events: readonly WatchEvent[]): boolean {
+  private lookUpPrevious(events: readonly WatchEvent[]): boolean {
     let known = true;
     let bytes = 0;
     for (const event of events) {

@@ -163,7 +163,7 @@ export class SharedResponse {
   }
 }
 
-/** In the form that the gRPC engine needs. */
+/** Adapts `writeTo` to the signature that the gRPC engine needs. */
 export function writeSharedResponse(response: SharedResponse, target: Uint8Array, position: number): number {
   return response.writeTo(target, position);
 }

@@ -7,7 +7,7 @@
  *        │            ^    │ the stream is full                 v
  *        │            │    └──> victim of the stream ── drain ──┤
  *        │            │ caught up                               v
- *        └─ past ─> groups: one scan of the log or of history each, in slices, taking turns
+ *        └─ past ─> groups: one scan of the log or of history each, in slices, round-robin
  *
  * Guarantees: a watcher gets its events in the order of revisions, each one once, without gaps, and
  * all events of a revision together. Progress is reported only for revisions whose events were sent
@@ -73,7 +73,7 @@ export interface WatchSpec {
   readonly end: string;
   /** 0: from the next revision on. */
   readonly startRevision: number;
-  /** 0: the hub chooses. */
+  /** The hub chooses the id if this is 0. */
   readonly id: WatchId;
   /** The bits of {@link WatchFlag} that a client can request. */
   readonly flags: number;
@@ -93,7 +93,7 @@ export class WatchHub {
   private readonly delivery: Delivery;
   private readonly times: DeliveryTimes;
   private readonly groups: WatcherGroups;
-  /** The store's listener. */
+  /** The store reports its changes to this listener. */
   readonly live: LiveDelivery;
   private readonly timers = new DeadlineHeap<WatchStream>();
   /** Ended streams whose watchers are not removed yet. */
@@ -282,7 +282,7 @@ export class WatchHub {
     return this.timers.peek()?.atMs ?? Number.POSITIVE_INFINITY;
   }
 
-  /** Slow checks, for tests. */
+  /** Checks the invariants. It is slow, so only tests call it. */
   invariants(): void {
     this.groups.invariants();
   }
@@ -327,10 +327,11 @@ export class WatchHub {
     for (const [stream, watchers] of this.ticking) {
       this.ticking.delete(stream);
       while (!stream.closed) {
-        if (budget-- <= 0) {
+        if (budget <= 0) {
           this.ticking.set(stream, watchers);
           return;
         }
+        budget--;
         const next = watchers.next();
         if (next.done) break;
         this.notifyProgress(next.value);

@@ -20,7 +20,7 @@ const TINY: WatchLimits = {
   activeGroupsMax: 2,
   groupWatchersMax: 3,
   windowRevisions: 5,
-  groupTurnRecords: 10,
+  groupShareRecords: 10,
   responseRevisionsMax: 4,
   batchBytesMax: 300,
   slowBatchBytesMax: 100,

@@ -104,7 +104,7 @@ export class WatchResponse {
     return position;
   }
 
-  /** The same bytes as {@link writeTo}. They must not be changed. */
+  /** Returns the same bytes as {@link writeTo}. They must not be changed. */
   toParts(): Uint8Array[] {
     const { events, lo, hi } = this;
     this.hi = lo;
@@ -121,7 +121,7 @@ export class WatchResponse {
   }
 }
 
-/** In the form that the gRPC engine needs. */
+/** Adapts `writeTo` to the signature that the gRPC engine needs. */
 export function writeWatchResponse(response: WatchResponse, target: Uint8Array, position: number): number {
   return response.writeTo(target, position);
 }

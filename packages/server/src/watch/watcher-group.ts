@@ -39,8 +39,8 @@ export class WatcherGroup {
   isSending = false;
   /** Whether pages are missing. Reading continues when some have arrived. */
   waitsForPages = false;
-  /** Number of records read in its current turn among the groups. */
-  recordsOfTurn = 0;
+  /** The group has read this many records of its current share. */
+  recordsOfShare = 0;
 
   constructor(main: number, limits: WatchLimits, isSlow = false) {
     this.main = main;

@@ -2,7 +2,7 @@
  * Keeps track of where every watcher is: in the synced group, in a group that is catching up, or
  * a victim of its blocked stream. Catching up is done in slices.
  *
- * After its turn, a group that catches up moves to the end of the queue, or joins a waiting group
+ * After its share, a group that catches up moves to the end of the queue, or joins a waiting group
  * that is at nearly the same position. Its watchers move to the synced group when they have reached
  * the end of the history. The synced group itself falls behind if a revision is too large, or has
  * too many watchers, to be delivered while it is applied. It then catches up like the others.
@@ -208,7 +208,7 @@ export class WatcherGroups {
   }
 
   /**
-   * Reads and sends until the budget is used, pages are missing, the group's turn is over, or the
+   * Reads and sends until the budget is used, pages are missing, the group's share is read, or the
    * end is reached.
    */
   private advance(group: WatcherGroup, budget: number): number {
@@ -233,18 +233,18 @@ export class WatcherGroups {
     return this.reader.canRead(group, group === this.synced);
   }
 
-  /** Whether the group has read everything, has no watchers left, or has finished its turn. */
+  /** Whether the group has read everything, has no watchers left, or has read its share. */
   private isThrough(group: WatcherGroup): boolean {
     if (group.main > this.revision) return true;
     if (group === this.synced) return false;
-    const isTurnOver = group.recordsOfTurn > this.limits.groupTurnRecords && this.queue.isLong;
-    return group.index.size === 0 || isTurnOver;
+    const isShareRead = group.recordsOfShare > this.limits.groupShareRecords && this.queue.isLong;
+    return group.index.size === 0 || isShareRead;
   }
 
   private conclude(group: WatcherGroup, budget: number): number {
     if (group === this.synced) return budget;
     if (group.main <= this.revision && group.index.size > 0) {
-      this.endTurn(group);
+      this.endShare(group);
       return budget;
     }
     let watcher = group.index.first();
@@ -263,7 +263,7 @@ export class WatcherGroups {
    * Moves the group to the end of the queue, or its watchers into a waiting group at a near
    * position.
    */
-  private endTurn(group: WatcherGroup): void {
+  private endShare(group: WatcherGroup): void {
     this.queue.remove(group);
     const other = this.queue.withCapacity(group.main, group.isSlow, group.index.size);
     if (other === undefined) return this.queue.add(group);
@@ -358,7 +358,7 @@ export class WatcherGroups {
     if (!stream.closed) this.delivery.compacted(watcher, compactRevision);
   }
 
-  /** Slow checks, for tests. */
+  /** Checks the invariants. It is slow, so only tests call it. */
   invariants(): void {
     let catchingUp = 0;
     for (const group of [this.synced, ...this.queue.all]) {
@@ -396,12 +396,12 @@ function firstFrom(events: readonly WatchEvent[], revision: number): number {
 }
 
 /**
- * The groups that catch up, in the order of their turns. The first few are reading. Until its turn
- * begins, a group takes in other watchers that are at nearly the same position.
+ * The groups that catch up, in the order of their shares. The first few are reading. Until its
+ * share begins, a group takes in other watchers that are at nearly the same position.
  */
 class UnsyncedQueue {
   private readonly groups: WatcherGroup[] = [];
-  /** Groups whose turn has not begun, by window. */
+  /** Maps each window to the groups whose share has not begun. */
   private readonly waiting = new Map<number, WatcherGroup>();
   private readonly limits: WatchLimits;
 
@@ -423,7 +423,7 @@ class UnsyncedQueue {
     return this.groups.slice(0, this.limits.activeGroupsMax).some((group) => !group.waitsForPages);
   }
 
-  /** Whether some groups must wait for their turn. */
+  /** Whether some groups must wait for their share. */
   get isLong(): boolean {
     return this.groups.length > this.limits.activeGroupsMax;
   }
@@ -437,7 +437,7 @@ class UnsyncedQueue {
 
   /** Adds a group at the end, where others can join it. */
   add(group: WatcherGroup): void {
-    group.recordsOfTurn = 0;
+    group.recordsOfShare = 0;
     this.groups.push(group);
     this.waiting.set(this.windowOf(group.main, group.isSlow), group);
   }

@@ -44,7 +44,7 @@ export class WatcherIndex {
     this.ranges.stab(key, found, countMax, after);
   }
 
-  /** Any of the watchers. */
+  /** Returns any one of the watchers. */
   first(): Watcher | undefined {
     for (const watcherSet of this.keys.values()) return watcherSet.head;
     return this.ranges.first();

@@ -39,16 +39,16 @@ export const WatchFlag = {
    * or when the flag is needed.
    */
   FUTURE: 64,
-  /** Its stream was full, and the watcher has not caught up since. */
+  /** The watcher's stream was full, and the watcher has not caught up since. */
   SLOW: 128,
 } as const;
 
 export const WatchState = {
-  /** In the synced group: gets events when they happen. */
+  /** The watcher is in the synced group, and gets events when they happen. */
   SYNCED: 0,
-  /** In another group: gets events from the log or from history. */
+  /** The watcher is in another group, and gets events from the log or from history. */
   UNSYNCED: 1,
-  /** Its stream is full. It is in no group until the drain. */
+  /** The watcher's stream is full. The watcher is in no group until the stream drains. */
   VICTIM: 2,
   /** Cancelled by compaction. The id is in use until the client cancels it. */
   COMPACTED: 3,
@@ -94,7 +94,7 @@ export class Watcher {
     this.flags = flags;
   }
 
-  /** Its memory. */
+  /** The watcher holds this much memory. */
   get heldBytes(): number {
     return WATCHER_BYTES + this.key.length + this.end.length;
   }
@@ -128,7 +128,7 @@ const FUTURE_EXTRA = 16;
 export interface WatchSink extends Partial<Pick<Call, "caller" | "path" | "peer">> {
   /** Returns false if the stream is full; wait for the drain then. */
   sendInto<T>(size: number, encode: EncodeInto<T>, message: T): boolean;
-  /** The same for a large response, which is not copied. */
+  /** Sends a large response without copying it. */
   sendParts(parts: readonly Uint8Array[]): boolean;
   /** Bytes that were sent but are still in this process. */
   readonly queuedBytes: number;
@@ -173,7 +173,7 @@ export class WatchStream {
     this.progressPeriodMs = progressPeriodMs;
   }
 
-  /** The next free id. */
+  /** Returns the next free id. */
   takeId(): WatchId {
     while (this.watchers.has(this.nextId)) this.nextId++;
     return this.nextId++;

@@ -130,7 +130,7 @@ test("auto-defrag limits how often it repeats", async () => {
   assert.equal((await new FakeMember({}).run(7200, () => sizes(500, 1))).length, 2);
 });
 
-test("a failed defragmentation keeps the alarm, frees the turn, and is retried after a minute", async () => {
+test("a failed defragmentation keeps the alarm, frees the slot, and is retried after a minute", async () => {
   const member = new FakeMember({ ...sizes(1000, 1), ...ALARM });
   member.defragment = () => Promise.reject(new Error("no space to defragment"));
   assert.deepEqual(await member.run(120), []);
@@ -138,7 +138,7 @@ test("a failed defragmentation keeps the alarm, frees the turn, and is retried a
   assert.equal(member.policy.report().busy, false);
 });
 
-test("a peer that never ends its turn is reported", async () => {
+test("a peer that never frees its slot is reported", async () => {
   const member = new FakeMember({ ...sizes(1000, 1), ...ALARM });
   member.peers = () => [{ busy: true, full: true }];
   assert.deepEqual(await member.run(700), []);

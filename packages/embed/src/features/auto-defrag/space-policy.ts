@@ -2,8 +2,9 @@
  * Decides when a member compacts, defragments and clears its NOSPACE alarm. These are the actions
  * of an operator, so nothing is persisted, and a restart at any point is harmless.
  *
- * Members take turns without a coordinator: each marks itself busy before it asks the others, and
- * yields if one of them is busy too. Of two concurrent attempts, at least one sees the other.
+ * Members defragment one at a time without a coordinator: each marks itself busy before it asks
+ * the others, and yields if one of them is busy too. Of two concurrent attempts, at least one sees
+ * the other.
  */
 
 import { errorMessage, formatMilliseconds, HERE, type LogFields, type Logger } from "@etcd-ts/base";
@@ -42,7 +43,7 @@ export interface SpaceMember {
   largestPrefixes(): Promise<readonly string[]>;
 }
 
-/** Fractions of the quota. */
+/** These thresholds are fractions of the quota. */
 const NEARLY_FULL = 0.8;
 const FULL = 0.9;
 const FREE_BYTES_MIN = 100_000_000;
@@ -63,7 +64,7 @@ export class SpacePolicy {
   private readonly samples: { readonly atMs: number; readonly revision: number }[] = [];
   private readonly warnedAtMs = new Map<string, number>();
   private disarmedAtMs: number[] = [];
-  private hasTurn = false;
+  private holdsSlot = false;
   private lastRun = { endMs: Number.NEGATIVE_INFINITY, pauseMs: 0, compactRevision: 0 };
 
   /** A `retentionMs` of 0 disables emergency compaction. */
@@ -77,7 +78,7 @@ export class SpacePolicy {
     const { isDefragmenting, alarms, bytes, quotaBytes } = this.member.state();
     // During an alarm, a pause would only prolong the outage.
     const pauses = alarms.length === 0 && this.member.nowMs() < this.lastRun.endMs + PAUSE_MS;
-    return { busy: this.hasTurn || isDefragmenting || pauses, full: bytes >= FULL * quotaBytes };
+    return { busy: this.holdsSlot || isDefragmenting || pauses, full: bytes >= FULL * quotaBytes };
   }
 
   /** Does whatever is due. Calls must not overlap. After a rejection, the next call retries. */
@@ -134,7 +135,7 @@ export class SpacePolicy {
     const isUrgent = state.bytes > NEARLY_FULL * state.quotaBytes;
     const dueMs = lastRun.endMs + Math.max(lastRun.pauseMs, isUrgent ? PAUSE_MS : HOUR_MS);
     if (reason === undefined || state.isDefragmenting || member.nowMs() < dueMs) return;
-    this.hasTurn = true;
+    this.holdsSlot = true;
     try {
       const peers = await member.peerReports();
       // An unreachable peer delays the reports by seconds.
@@ -147,7 +148,7 @@ export class SpacePolicy {
       if (isUrgent || !peers.includes(undefined)) await this.defragment(reason);
       else await this.warn("postponed automatic defragmentation", "a voting member is unreachable");
     } finally {
-      this.hasTurn = false;
+      this.holdsSlot = false;
     }
   }
 

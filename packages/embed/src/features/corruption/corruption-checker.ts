@@ -181,7 +181,9 @@ export class CorruptionChecker {
     for (const local of pending.reverse()) {
       count++;
       const peers = await this.compactionHashes(local);
-      if (peers.length > 0 && this.compareCompaction(local, peers)) break;
+      if (peers.length === 0) continue;
+      const isDecided = this.compareCompaction(local, peers);
+      if (isDecided) break;
     }
     logger.info(HERE, "finished compaction hash check", { "number-of-hashes-checked": count });
   }

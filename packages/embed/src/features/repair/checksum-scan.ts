@@ -9,10 +9,10 @@ import { hasChecksums, SCAN_START, type ScanPosition } from "@etcd-ts/storage";
 import { milliseconds } from "../../host/server-config.ts";
 import type { Attach } from "../feature.ts";
 
-/** One MiB a second. */
+/** The scan reads one MiB a second. */
 const STEP_BYTES = 256 * 1024;
 const STEP_INTERVAL_MS = 250;
-/** Otherwise a member that is restarted daily would never finish a scan. */
+/** The first scan begins soon, or a member that is restarted daily would never finish one. */
 const FIRST_DELAY_MS_MAX = 600_000;
 
 export const attachChecksumScan: Attach = ({ config, log, handle, database }) => {
@@ -42,7 +42,7 @@ export const attachChecksumScan: Attach = ({ config, log, handle, database }) =>
 
   return {
     start() {
-      // Only the stop rejects it.
+      // The scan rejects only when the member stops.
       if (intervalMs > 0) run().catch(() => {});
     },
     stop: { "before-drain": () => stopping.abort() },

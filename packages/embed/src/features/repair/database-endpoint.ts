@@ -34,7 +34,7 @@ interface Proof {
 }
 
 export const attachDatabaseEndpoint: Attach = (context) => {
-  /** One for each member. A newer transfer ends the older one. */
+  /** Each member has at most one transfer. A newer transfer ends the older one. */
   const transfers = new Map<bigint, () => void>();
   /** Each request costs an entry, so a member has only one that waits. */
   const waiting = new Set<bigint>();

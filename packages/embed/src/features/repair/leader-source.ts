@@ -65,7 +65,7 @@ async function hashesOfVoters(client: PeerClient, url: string, id: bigint, revis
   return await fetchPeerHashes(client, { id, requestTimeoutMs: HASH_TIMEOUT_MS }, voters, revision, log);
 }
 
-/** From the WAL and its snapshot file, and from the flags in case those are outdated or lost. */
+/** Takes URLs from the WAL and its snapshot, and from the flags in case those are stale or lost. */
 function peerUrls(repair: Repair, config: Config): string[] {
   const members = repair.membersAt(Number.POSITIVE_INFINITY)?.members ?? [];
   const initial = parseInitialCluster(config.initialCluster);

@@ -18,7 +18,7 @@ export const STALL_CAUSES = [
 ] as const;
 export type StallCause = (typeof STALL_CAUSES)[number];
 
-/** All in milliseconds. */
+/** All of these clocks count milliseconds. */
 export interface LoopClocks {
   nowMs(): number;
   /** The total time that the event loop has waited for events. */
@@ -30,7 +30,7 @@ export interface LoopClocks {
 export interface LongTurn {
   readonly startMs: number;
   readonly endMs: number;
-  /** Without the time in which the loop had nothing to do. */
+  /** The duration excludes the time in which the loop had nothing to do. */
   readonly tookMs: number;
   /** A lower bound, short by at most a tenth of the limit. */
   readonly cpuMs: number;

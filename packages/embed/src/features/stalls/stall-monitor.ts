@@ -138,7 +138,8 @@ class StallMonitor implements Feature {
       tally.loggedCpuMs = this.limitMs;
     }
     // Slight stalls must not hide a grave one. Doubling keeps the number of further lines small.
-    if (tally.linesLeft-- <= 0 && turn.cpuMs < 2 * tally.loggedCpuMs) return;
+    tally.linesLeft--;
+    if (tally.linesLeft < 0 && turn.cpuMs < 2 * tally.loggedCpuMs) return;
     tally.loggedCpuMs = Math.max(tally.loggedCpuMs, turn.cpuMs);
     this.log.warn(HERE, "event loop stalled", {
       cause,

@@ -1,4 +1,4 @@
-/** Space by prefix, from a scan that takes turns with the member's other long reads. */
+/** Measures space by prefix, with a scan that shares time with the member's other long reads. */
 
 import { currentActivity } from "@etcd-ts/base";
 import type { SpaceTask } from "@etcd-ts/mvcc";
