@@ -9,7 +9,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { Random } from "@etcd-ts/base";
 import { etcdctl, Member, mustRun, ours, S3_ENV, startS3, upstream } from "@etcd-ts/harness";
-import { Archive, chainsOf, initialize, readKeys } from "@etcd-ts/recovery";
+import { Archive, chainsOf, initialize } from "@etcd-ts/recovery";
 import type { History } from "@etcd-ts/sim";
 import { keysAt, recordsOf } from "./checks.ts";
 import { eventually, LOGIN } from "./cluster.ts";
@@ -66,7 +66,7 @@ export class ChaosBackup {
     const recipient = (await mustRun("age-keygen", ["-y", key])).trim();
     Object.assign(process.env, S3_ENV);
     writeFileSync(secretFileOf(options), randomBytes(16).toString("hex"));
-    const archive = await Archive.open(url, await readKeys(secretFileOf(options)));
+    const archive = await Archive.openWithKeyFiles(url, secretFileOf(options));
     await initialize(archive);
     return new ChaosBackup(options, url, archive, recipient);
   }

@@ -22,6 +22,7 @@ export * from "./disk/real-disk.ts";
 export * from "./lock/data-directory.ts";
 export * from "./lock/real-retry.ts";
 export * from "./snap/snap-file.ts";
+export * from "./snap/snapshot-digest.ts";
 export * from "./snap/snapshotter.ts";
 export * from "./snap/v2-store.ts";
 export { committedEntries } from "./wal/committed-entries.ts";

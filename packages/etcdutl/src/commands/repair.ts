@@ -19,7 +19,6 @@ import {
   planText,
   Repair,
   RepairError,
-  readKeys,
   startEmpty,
   storeSnapshot,
   withScratch,
@@ -205,9 +204,10 @@ async function fetch(repair: Repair, flags: Flags, progress: Progress): Promise<
     const url = flags["accept-data-loss"] ? undefined : peerUrlOf(repair);
     return url === undefined ? startEmpty(repair) : fetchPeer(repair, url, flags, progress);
   }
-  const archive = await Archive.open(
+  const archive = await Archive.openWithKeyFiles(
     flags["from-backup"],
-    await readKeys(flags["secret-file"], flags["identity-file"]),
+    flags["secret-file"],
+    flags["identity-file"],
   );
   const match = await examineBackup(repair, archive);
   // A download can take long, and would not change this verdict.

@@ -4,7 +4,6 @@
  * fails, the new files are removed.
  */
 
-import { createHash } from "node:crypto";
 import { EMPTY_BYTES, err, HERE, ok, type ParseResult, parseUrls, utf8Bytes } from "@etcd-ts/base";
 import {
   CommandError,
@@ -27,13 +26,17 @@ import {
   type Disk,
   type DiskFile,
   dataDirectory,
+  digestOf,
   encodeRecordKey,
+  endsWithDigest,
   findMeta,
   hasChecksums,
   mustHaveOrderedKeys,
   type OperationPacker,
   parentOf,
   RealDisk,
+  SNAPSHOT_DIGEST_BYTES,
+  SNAPSHOT_SECTOR_BYTES,
 } from "@etcd-ts/storage";
 import { DatabaseFile } from "../file/database-file.ts";
 import { lastRevision } from "../file/key-revisions.ts";
@@ -160,31 +163,23 @@ async function clusterOf(flags: ValuesOf<typeof FLAGS>): Promise<ParseResult<Res
   return ok({ name, members, token: flags["initial-cluster-token"] });
 }
 
-const DIGEST_BYTES = 32;
-const SECTOR_BYTES = 512;
-const CHUNK_BYTES = 1024 * 1024;
-
-/**
- * Copies the database out of a snapshot file and checks it on the way. A snapshot from a server
- * ends with the SHA-256 of all bytes before it. A database that was copied from a data directory
- * has no such digest, and its size is a whole number of sectors.
- */
+/** Copies the database out of a snapshot file, and checks its digest on the way. */
 function copySnapshot(disk: Disk, path: string, directory: DataDirectory, skipsCheck: boolean): void {
   if (!disk.exists(path)) throw new Error(`open ${path}: no such file or directory`);
   const source = disk.open(path, "read");
   try {
     const size = source.size();
     // Upstream fails with this text when it looks for the digest.
-    if (size < DIGEST_BYTES) throw new Error(`seek ${path}: invalid argument`);
-    const hasDigest = size % SECTOR_BYTES === DIGEST_BYTES;
+    if (size < SNAPSHOT_DIGEST_BYTES) throw new Error(`seek ${path}: invalid argument`);
+    const hasDigest = endsWithDigest(size);
     if (!hasDigest && !skipsCheck) throw new Error("snapshot missing hash but --skip-hash-check=false");
     disk.makeDirectory(directory.snap);
     const target = disk.open(directory.database, "create");
-    const bytes = hasDigest ? size - DIGEST_BYTES : size;
-    const digest = copy(source, target, bytes);
+    const bytes = hasDigest ? size - SNAPSHOT_DIGEST_BYTES : size;
+    const digest = digestOf(source, bytes, target);
     target.sync();
     target.close();
-    if (!skipsCheck) mustEqual(bytesAt(source, bytes, DIGEST_BYTES), digest);
+    if (!skipsCheck) mustEqual(bytesAt(source, bytes, SNAPSHOT_DIGEST_BYTES), digest);
     disk.syncDirectory(parentOf(directory.database));
   } finally {
     source.close();
@@ -197,7 +192,7 @@ function copySnapshot(disk: Disk, path: string, directory: DataDirectory, skipsC
 function mustBeIntact(disk: Disk, source: string, copied: string): void {
   const file = disk.open(copied, "read");
   try {
-    const meta = findMeta((at) => bytesAt(file, at, SECTOR_BYTES));
+    const meta = findMeta((at) => bytesAt(file, at, SNAPSHOT_SECTOR_BYTES));
     const problem = typeof meta !== "string" && hasChecksums(meta) && checkDatabase(disk, copied).problems[0];
     if (problem)
       throw new Error(
@@ -207,20 +202,6 @@ function mustBeIntact(disk: Disk, source: string, copied: string): void {
   } finally {
     file.close();
   }
-}
-
-/** Copies the first `bytes` bytes and returns their SHA-256. */
-function copy(source: DiskFile, target: DiskFile, bytes: number): Uint8Array {
-  const hash = createHash("sha256");
-  const chunk = new Uint8Array(CHUNK_BYTES);
-  for (let at = 0; at < bytes; ) {
-    const length = source.read(chunk, 0, Math.min(CHUNK_BYTES, bytes - at), at);
-    if (length === 0) throw new Error(`read ${source.path}: unexpected EOF`);
-    target.write(chunk, 0, length, at);
-    hash.update(chunk.subarray(0, length));
-    at += length;
-  }
-  return hash.digest();
 }
 
 function bytesAt(source: DiskFile, position: number, length: number): Uint8Array {

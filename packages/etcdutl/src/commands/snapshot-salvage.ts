@@ -1,7 +1,6 @@
 /** `snapshot salvage FILE OUTPUT`: writes what is readable in a damaged database as a snapshot. */
 
-import { createHash } from "node:crypto";
-import { appendFileSync, createReadStream, mkdtempSync } from "node:fs";
+import { mkdtempSync } from "node:fs";
 import { utf8Bytes, utf8String } from "@etcd-ts/base";
 import { command } from "@etcd-ts/command-line";
 import {
@@ -9,6 +8,7 @@ import {
   type BucketName,
   Committer,
   decodeRecordKey,
+  digestOf,
   encodeRecordKey,
   isInRange,
   type LostRange,
@@ -30,7 +30,7 @@ export const salvageCommand = command({
   inherits: GLOBAL_FLAGS,
   isOwn: true,
   validateArgs: ({ length }) => (length === 2 ? undefined : `accepts 2 arg(s), received ${length}`),
-  async run({ args }) {
+  run({ args }) {
     const [path, output] = args as [string, string];
     const disk = new RealDisk();
     mustExist(disk, path);
@@ -42,7 +42,6 @@ export const salvageCommand = command({
       const counts = copy(salvage, disk, `${partial}/db`);
       if (counts.linked + counts.unlinked === 0 && salvage.lost.length > 0)
         throw new Error(`${path} has no readable keys`);
-      await appendDigest(disk, `${partial}/db`);
       disk.rename(`${partial}/db`, output);
       process.stdout.write(`${report(salvage, counts, output).join("\n")}\n`);
     } finally {
@@ -52,12 +51,13 @@ export const salvageCommand = command({
   },
 });
 
-/** Numbers of key versions. */
+/** How many versions of keys were found in the tree, and how many in unlinked pages. */
 interface Counts {
   linked: number;
   unlinked: number;
 }
 
+/** Writes the readable records to a new snapshot at `path`, with its digest. */
 function copy(salvage: Salvage, disk: RealDisk, path: string): Counts {
   const committer = Committer.open(disk, path, { sync: false })!;
   const { database } = committer;
@@ -98,22 +98,17 @@ function copy(salvage: Salvage, disk: RealDisk, path: string): Counts {
   committer.close();
   const file = disk.open(path, "write");
   file.truncate(size);
-  file.close();
-  return counts;
-}
-
-async function appendDigest(disk: RealDisk, path: string): Promise<void> {
-  const hash = createHash("sha256");
-  for await (const chunk of createReadStream(path)) hash.update(chunk);
-  appendFileSync(path, hash.digest());
-  const file = disk.open(path, "write");
+  const digest = digestOf(file, size);
+  file.write(digest, 0, digest.length, size);
   file.sync();
   file.close();
+  return counts;
 }
 
 function report({ lost, hasChecksums }: Salvage, { linked, unlinked }: Counts, output: string): string[] {
   const revisions = lost.filter(({ bucket }) => bucket === "key").map(revisionsText);
   const buckets = new Set(lost.map(({ bucket }) => bucket).filter((bucket) => bucket !== "key"));
+  const hasLostRoot = buckets.delete("");
   const more = revisions.length > RANGES_SHOWN ? `, and ${revisions.length - RANGES_SHOWN} more ranges` : "";
   return [
     `Salvaged ${linked} versions of keys from intact parts of the tree to ${output}.`,
@@ -121,8 +116,7 @@ function report({ lost, hasChecksums }: Salvage, { linked, unlinked }: Counts, o
     revisions.length > 0 && `Damaged: revisions ${revisions.slice(0, RANGES_SHOWN).join(", ")}${more}.`,
     revisions.length > 0 &&
       "Keys that these revisions changed may be missing, outdated, or back after a deletion.",
-    buckets.delete("") &&
-      "Lost: the list of buckets, with all users, roles and leases. Authentication is off.",
+    hasLostRoot && "Lost: the list of buckets, with all users, roles and leases. Authentication is off.",
     buckets.size > 0 &&
       `Damaged: buckets ${[...buckets].join(", ")}. Check authentication, users, roles and leases.`,
     unlinked > 0 &&

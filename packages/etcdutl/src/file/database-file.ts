@@ -3,33 +3,24 @@
  * database of a stopped member.
  */
 
-import { EMPTY_BYTES, utf8Bytes } from "@etcd-ts/base";
 import {
-  type Bucket,
   DatabaseError,
+  DatabaseReader,
   type Disk,
   type DiskFile,
-  FOUND,
   findMeta,
   type Meta,
-  type PageSource,
   RealDisk,
-  readNode,
-  rootBucket,
-  TreeCursor,
 } from "@etcd-ts/storage";
 import { databaseIsLocked, waitFor } from "./locks.ts";
 
 const META_BYTES = 4096;
 
-export class DatabaseFile {
+export class DatabaseFile extends DatabaseReader {
   readonly disk: Disk;
   readonly path: string;
-  readonly file: DiskFile;
-  readonly meta: Meta;
-  readonly pages: PageSource;
 
-  /** Waits for the file's lock. If a server keeps it, `onLocked` makes the error. */
+  /** Waits up to `timeout` nanoseconds for the file's lock, and throws if a server keeps it. */
   static open(path: string, timeout: number): DatabaseFile {
     const disk = new RealDisk();
     mustExist(disk, path);
@@ -45,42 +36,9 @@ export class DatabaseFile {
   }
 
   private constructor(disk: Disk, path: string, file: DiskFile) {
+    super(file, readMeta(file));
     this.disk = disk;
     this.path = path;
-    this.file = file;
-    const meta = readMeta(file);
-    this.meta = meta;
-    this.pages = { node: (page) => readNode(file, page, meta.pageBytes, meta) };
-  }
-
-  /** Undefined if the file has no such bucket. */
-  bucket(name: string): Bucket | undefined {
-    const cursor = new TreeCursor(this.pages);
-    return cursor.get(rootBucket(this.meta.root), utf8Bytes(name)) === FOUND
-      ? cursor.bucketHere()
-      : undefined;
-  }
-
-  get(bucketName: string, key: string): Uint8Array | undefined {
-    const bucket = this.bucket(bucketName);
-    const cursor = new TreeCursor(this.pages);
-    if (bucket === undefined || cursor.get(bucket, utf8Bytes(key)) !== FOUND) return undefined;
-    return cursor.valueCopy();
-  }
-
-  /** Visits all records of a bucket in order. The cursor is on the record. */
-  forEach(bucketName: string, visit: (cursor: TreeCursor) => void): void {
-    const bucket = this.bucket(bucketName);
-    if (bucket === undefined) return;
-    const cursor = new TreeCursor(this.pages);
-    for (let at = cursor.seek(bucket, EMPTY_BYTES); at === FOUND; at = cursor.next()) visit(cursor);
-  }
-
-  /** A cursor on the last record of the bucket. Undefined if the bucket is empty. */
-  last(bucketName: string): TreeCursor | undefined {
-    const bucket = this.bucket(bucketName);
-    const cursor = new TreeCursor(this.pages);
-    return bucket !== undefined && cursor.last(bucket) === FOUND ? cursor : undefined;
   }
 
   close(): void {
@@ -88,7 +46,7 @@ export class DatabaseFile {
   }
 }
 
-/** Undefined if another process has the file open for writing. */
+/** Returns undefined if another process has the file open for writing. */
 function openShared(disk: Disk, path: string): DiskFile | undefined {
   const file = disk.open(path, "read");
   if (file.tryLock("flock-shared")) return file;
@@ -100,6 +58,7 @@ export function mustExist(disk: Disk, path: string): void {
   if (!disk.exists(path)) throw new Error(`stat ${path}: no such file or directory`);
 }
 
+/** Unlike the server, the commands reject an invalid file with the texts of upstream's tool. */
 function readMeta(file: DiskFile): Meta {
   // Upstream takes an empty file for a new database, and fails with this text when it writes to
   // it.

@@ -122,6 +122,11 @@ export class Archive {
     return archive;
   }
 
+  /** Opens an archive with the keys in the files that flags name. An empty path stands for none. */
+  static async openWithKeyFiles(url: string, secretFile: string, identityFile = ""): Promise<Archive> {
+    return await Archive.open(url, await readKeys(secretFile, identityFile));
+  }
+
   // ---- names ------------------------------------------------------------------------------------
 
   /** All timelines that have an authentic file, oldest first. Throws unless `head` is authentic. */

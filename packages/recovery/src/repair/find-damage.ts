@@ -1,22 +1,17 @@
 /** Finds out whether a stopped member needs a repair. */
 
-import { asBuffer, utf8Bytes } from "@etcd-ts/base";
+import { asBuffer } from "@etcd-ts/base";
 import type { FoundLog } from "@etcd-ts/server";
 import {
   DatabaseError,
+  DatabaseReader,
   type DataDirectory,
   type Disk,
   DiskError,
   type DiskFile,
-  FOUND,
   FreeListWalk,
-  type Meta,
   mustHaveOrderedKeys,
-  readMeta,
-  readNode,
-  rootBucket,
   Snapshotter,
-  TreeCursor,
 } from "@etcd-ts/storage";
 
 const SLICE_BYTES = 8 * 1024 * 1024;
@@ -42,11 +37,11 @@ export function* findDamage(member: StoppedMember): Generator<void, string | und
   if (!disk.exists(path)) return canStartWithout ? undefined : `${path} is missing`;
   const file = disk.open(path, "read-direct");
   try {
-    const meta = readMeta(file);
-    const walk = new FreeListWalk(file, meta, 0);
+    const database = new DatabaseReader(file);
+    const walk = new FreeListWalk(file, database.meta, 0);
     while (!walk.advance(SLICE_BYTES)) yield;
     mustHaveOrderedKeys(file);
-    return isCovered || consistentIndexOf(file, meta) >= index
+    return isCovered || consistentIndexOf(database) >= index
       ? undefined
       : `${path} ends before the snapshot at index ${index} of the WAL`;
   } catch (error) {
@@ -60,7 +55,7 @@ export function* findDamage(member: StoppedMember): Generator<void, string | und
 /** The consistent index of a database, or undefined if damage hides it. */
 export function readableIndexOf(file: DiskFile): number | undefined {
   try {
-    return consistentIndexOf(file, readMeta(file));
+    return consistentIndexOf(new DatabaseReader(file));
   } catch (error) {
     if (isDamage(error)) return undefined;
     throw error;
@@ -71,9 +66,7 @@ function isDamage(error: unknown): error is Error {
   return error instanceof DatabaseError || (error instanceof DiskError && error.code === "EIO");
 }
 
-function consistentIndexOf(file: DiskFile, meta: Meta): number {
-  const cursor = new TreeCursor({ node: (page) => readNode(file, page, meta.pageBytes, meta) });
-  const bucket = cursor.get(rootBucket(meta.root), utf8Bytes("meta")) === FOUND && cursor.bucketHere();
-  const value = bucket && cursor.get(bucket, utf8Bytes("consistent_index")) === FOUND && cursor.valueCopy();
-  return value && value.length === 8 ? Number(asBuffer(value).readBigUInt64BE()) : 0;
+function consistentIndexOf(database: DatabaseReader): number {
+  const value = database.get("meta", "consistent_index");
+  return value?.length === 8 ? Number(asBuffer(value).readBigUInt64BE()) : 0;
 }

@@ -10,6 +10,7 @@ export { CompactedCopy } from "./compacted-copy.ts";
 export { createDatabase } from "./create-database.ts";
 export { type BucketOptions, type Commit, Database, type DatabaseOptions } from "./database.ts";
 export { DatabaseHash, type SkippedRecord } from "./database-hash.ts";
+export { DatabaseReader } from "./database-reader.ts";
 export { FreeListWalk } from "./free-list-walk.ts";
 export { decodeMeta, encodeMeta, findMeta, type Meta, readMeta } from "./meta-page.ts";
 export { OPERATION_DELETE, OPERATION_PUT, OperationPacker, OperationReader } from "./operation-batch.ts";

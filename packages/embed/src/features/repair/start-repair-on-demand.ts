@@ -3,7 +3,7 @@
 import { statSync, writeFileSync } from "node:fs";
 import { setTimeout as delay, setImmediate as nextTurn } from "node:timers/promises";
 import { HERE } from "@etcd-ts/base";
-import { Archive, autoRepair, findDamage, Repair, readKeys } from "@etcd-ts/recovery";
+import { Archive, autoRepair, findDamage, Repair } from "@etcd-ts/recovery";
 import { dataDirectory, RealDisk, walExists } from "@etcd-ts/storage";
 import type { LoadContext } from "../feature.ts";
 import { fetchFromLeader } from "./leader-source.ts";
@@ -45,8 +45,7 @@ export async function repairIfDamaged(context: LoadContext): Promise<string | un
 
 function replaceDatabase(repair: Repair, context: LoadContext) {
   const { backupUrl, backupSecretFile, backupIdentityFile, ...config } = context.config;
-  const openArchive = async () =>
-    Archive.open(backupUrl, await readKeys(backupSecretFile, backupIdentityFile));
+  const openArchive = () => Archive.openWithKeyFiles(backupUrl, backupSecretFile, backupIdentityFile);
   const sources = {
     fetchFromLeader: () => fetchFromLeader(repair, context),
     openArchive: backupUrl === "" ? undefined : openArchive,

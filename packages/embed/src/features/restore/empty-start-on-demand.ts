@@ -6,7 +6,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { HERE } from "@etcd-ts/base";
 import { PeerClient, parseInitialCluster, validateInitialCluster } from "@etcd-ts/peer";
-import { Archive, EmptyStart, type PeerReport, readKeys } from "@etcd-ts/recovery";
+import { Archive, EmptyStart, type PeerReport } from "@etcd-ts/recovery";
 import { decodeMemberList, type InitialMember } from "@etcd-ts/server";
 import { dataDirectory, RealDisk } from "@etcd-ts/storage";
 import { backupWords } from "../../host/damage-advice.ts";
@@ -36,9 +36,10 @@ export async function prepareEmptyStart(context: LoadContext): Promise<"bootstra
       joins: config.initialClusterState === "existing",
       forcesNewCluster: config.forceNewCluster,
     },
-    archive: await Archive.open(
+    archive: await Archive.openWithKeyFiles(
       config.backupUrl,
-      await readKeys(config.backupSecretFile, config.backupIdentityFile),
+      config.backupSecretFile,
+      config.backupIdentityFile,
     ),
     log,
     askPeers: async () => (await Promise.all(others.map((url) => ask(client, url)))).flat(),
