@@ -28,6 +28,7 @@ export { contentsOf } from "./index/index-contents.ts";
 export { INDEX_SHAPE, MvccStore } from "./mvcc-store.ts";
 export { keyLengthAt, keyStartAt, parsed, parseKeyValue } from "./records/key-value.ts";
 export { type RecordSource, visitChecked } from "./records/record-check.ts";
+export { RevisionHash } from "./records/revision-hash.ts";
 export {
   type CompactionMarks,
   markedRevisions,

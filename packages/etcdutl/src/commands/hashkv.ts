@@ -12,9 +12,9 @@ import {
   resultText,
   writeOutOf,
 } from "@etcd-ts/command-line";
-import { ReaderWork, type RecordHashOptions } from "@etcd-ts/storage";
+import { type HashOutcome, RevisionHash } from "@etcd-ts/mvcc";
 import { DatabaseFile } from "../file/database-file.ts";
-import { compactRevision, keptRevisions, lastRevision, liveRevisions } from "../file/key-revisions.ts";
+import { compactRevision, lastRevision, liveRevisions, revisionOf } from "../file/key-revisions.ts";
 import { GLOBAL_FLAGS, type GlobalFlags } from "./global-flags.ts";
 
 export const hashKvCommand = command({
@@ -32,38 +32,39 @@ export const hashKvCommand = command({
 function printHash({ args, flags }: Invocation<GlobalFlags & { readonly rev: number }>): void {
   const form = writeOutOf(flags["write-out"]);
   const database = DatabaseFile.open(args[0]!, flags.timeout);
-  const options = hashOptions(database, flags.rev);
-  const hash = hashOf(database, options);
+  const columns = hashColumns(hashKv(database, flags.rev));
   database.close();
-  process.stdout.write(resultText(form, hashColumns(hash, options)));
+  process.stdout.write(resultText(form, columns));
 }
 
-function hashOptions(database: DatabaseFile, requested: number): RecordHashOptions {
+function hashKv(database: DatabaseFile, requested: number): HashOutcome {
   const compacted = compactRevision(database);
   const current = Math.max(1, lastRevision(database), compacted);
   const revision = requested === 0 ? current : requested;
   if (revision > current) throw new CommandError(EXIT_ERROR, "mvcc: required revision is a future revision");
   if (revision > 0 && revision < compacted)
     throw new CommandError(EXIT_ERROR, "mvcc: required revision has been compacted");
-  if (compacted < 0) return { revision, compactRevision: compacted, kept: keptRevisions([]) };
+  const kept = keptRevisions(database, revision, compacted);
+  const hash = new RevisionHash(compacted, false);
+  database.forEach("key", (cursor) => {
+    const { main, sub, tombstone } = revisionOf(database, cursor.keyCopy());
+    if (main > revision) return;
+    const isKept = hash.needsKeepCheck(main) && kept.has(`${main}.${sub}`);
+    hash.add(main, sub, tombstone, isKept, cursor.node, cursor.keyEnd, cursor.valueEnd);
+  });
+  return { hash: hash.value, hashRevision: revision, compactRevision: compacted, currentRevision: current };
+}
+
+/** Returns the revisions that a compaction at `revision` would keep, each as `main.sub`. */
+function keptRevisions(database: DatabaseFile, revision: number, compacted: number): Set<string> {
+  if (compacted < 0) return new Set();
   const live = liveRevisions(database, revision);
   // Without live keys, upstream hashes every record that the finished compaction leaves.
   const kept = live.size > 0 ? live : liveRevisions(database, compacted);
-  return { revision, compactRevision: compacted, kept: keptRevisions(kept.values()) };
+  return new Set(Array.from(kept.values(), ({ main, sub }) => `${main}.${sub}`));
 }
 
-function hashOf({ disk, path, meta }: DatabaseFile, options: RecordHashOptions): number {
-  let hash = 0;
-  const work = new ReaderWork(disk, path, meta.pageBytes, (reply) => {
-    if (reply.kind === "hashed") hash = reply.hash;
-  });
-  work.handle({ kind: "hash-records", job: 1, root: { ...meta, file: 1 }, options });
-  while (work.work());
-  work.close();
-  return hash;
-}
-
-function hashColumns(hash: number, options: RecordHashOptions): Column[] {
+function hashColumns(outcome: HashOutcome): Column[] {
   const column = (header: string, field: string, jsonName: string, value: number) => ({
     header,
     field,
@@ -72,8 +73,8 @@ function hashColumns(hash: number, options: RecordHashOptions): Column[] {
     cell: `${value}`,
   });
   return [
-    column("HASH", "Hash", "hash", hash),
-    column("HASH REVISION", "Hash revision", "hashRevision", options.revision),
-    column("COMPACT REVISION", "Compact revision", "compactRevision", options.compactRevision),
+    column("HASH", "Hash", "hash", outcome.hash),
+    column("HASH REVISION", "Hash revision", "hashRevision", outcome.hashRevision),
+    column("COMPACT REVISION", "Compact revision", "compactRevision", outcome.compactRevision),
   ];
 }

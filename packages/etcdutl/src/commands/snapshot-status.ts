@@ -13,12 +13,10 @@ import {
   resultText,
   writeOutOf,
 } from "@etcd-ts/command-line";
-import { checkDatabase, DatabaseHash } from "@etcd-ts/storage";
+import { checkDatabase, hashOfFile } from "@etcd-ts/storage";
 import { DatabaseFile } from "../file/database-file.ts";
 import { lastRevision, liveRevisions } from "../file/key-revisions.ts";
 import { GLOBAL_FLAGS, type GlobalFlags } from "./global-flags.ts";
-
-const SLICE_BYTES = 16 * 1024 * 1024;
 
 export const statusCommand = command({
   name: "status",
@@ -45,14 +43,13 @@ function statusOf(database: DatabaseFile): readonly Column[] {
     const lines = problems.map(({ text }) => text).join("\n");
     throw new Error(`snapshot file integrity check failed. ${problems.length} errors found.\n${lines}`);
   }
-  const { pages, meta } = database;
-  const hash = new DatabaseHash(pages, meta.root);
-  while (!hash.advance(SLICE_BYTES));
+  const { file, meta } = database;
+  const hash = hashOfFile(file, meta);
   const revision = lastRevision(database);
   const keys = liveRevisions(database, Number.POSITIVE_INFINITY).size;
   const size = meta.highWaterMark * meta.pageBytes;
   const stored = database.get("meta", "storageVersion");
-  return statusColumns(hash.value, revision, keys, size, stored === undefined ? "" : utf8String(stored));
+  return statusColumns(hash, revision, keys, size, stored === undefined ? "" : utf8String(stored));
 }
 
 function statusColumns(

@@ -4,7 +4,7 @@
  */
 
 import { decodeKeyValue } from "@etcd-ts/proto";
-import { DatabaseError, decodeRecordKey, type KeptRevisions } from "@etcd-ts/storage";
+import { DatabaseError, decodeRecordKey } from "@etcd-ts/storage";
 import type { DatabaseFile } from "./database-file.ts";
 
 export interface Revision {
@@ -24,7 +24,7 @@ export function compactRevision(database: DatabaseFile): number {
   return Math.max(-1, ...marks.map((mark) => (mark === undefined ? -1 : revisionOf(database, mark).main)));
 }
 
-/** For each key that exists at `revision`: its newest revision up to there. */
+/** Maps each key that exists at `revision` to its newest revision up to there. */
 export function liveRevisions(database: DatabaseFile, revision: number): ReadonlyMap<string, Revision> {
   const live = new Map<string, Revision>();
   database.forEach("key", (cursor) => {
@@ -38,16 +38,8 @@ export function liveRevisions(database: DatabaseFile, revision: number): Readonl
   return live;
 }
 
-/** Sorts the revisions in ascending order, which the hash of the keys requires. */
-export function keptRevisions(live: Iterable<Revision>): KeptRevisions {
-  const sorted = [...live].sort((a, b) => a.main - b.main || a.sub - b.sub);
-  return {
-    mains: Float64Array.from(sorted, ({ main }) => main),
-    subs: Uint32Array.from(sorted, ({ sub }) => sub),
-  };
-}
-
-function revisionOf(
+/** Decodes the key of a record. Throws a `DatabaseError` if it is invalid. */
+export function revisionOf(
   { path }: DatabaseFile,
   key: Uint8Array,
 ): NonNullable<ReturnType<typeof decodeRecordKey>> {

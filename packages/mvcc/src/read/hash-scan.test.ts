@@ -39,7 +39,7 @@ test("the hash computed from the file equals the event loop's, during writes and
     }
     world.commit();
     const [options, onHash] = calls[0]!;
-    if ("except" in options.kept) supersededCount += options.kept.except.length;
+    supersededCount += options.superseded.length;
     const root = backend.pinCommitted();
     const job = new RecordHash(storage.reader, root, options);
     while (!job.run());

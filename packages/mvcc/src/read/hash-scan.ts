@@ -134,9 +134,13 @@ export class HashScan implements HashTask {
   private maybeDelegate(): void {
     const { revision, compactRevision } = this;
     const { raisedRevision } = this.state.index;
-    const kept = { except: new Float64Array(this.superseded), raisedRevision };
-    this.isDelegated =
-      this.hashFile?.({ revision, compactRevision, kept }, (hash) => this.finish(hash)) ?? false;
+    const options = {
+      revision,
+      compactRevision,
+      superseded: new Float64Array(this.superseded),
+      raisedRevision,
+    };
+    this.isDelegated = this.hashFile?.(options, (hash) => this.finish(hash)) ?? false;
     this.hashFile = undefined;
     this.superseded.length = 0;
   }

@@ -26,8 +26,13 @@ test("the hash of records is right whichever are left out, also in leaves of sev
       else expected = crc32cUpdate(crc32cUpdate(expected, encodeRecordKey(i + 1, 0, false)), value);
     }
     const revision = values.length;
-    const kept = { except: Float64Array.from(except), raisedRevision: 0 };
-    const job = new RecordHash(storage.reader, root, { revision, compactRevision: revision, kept });
+    const options = {
+      revision,
+      compactRevision: revision,
+      superseded: Float64Array.from(except),
+      raisedRevision: 0,
+    };
+    const job = new RecordHash(storage.reader, root, options);
     while (!job.run());
     assert.equal(job.hash, expected, `one record in ${oneIn}`);
   }

@@ -2,21 +2,21 @@
  * Hashes over the database: CRC-32C as upstream computes them, on committed pages and in
  * slices.
  *
- * - `BackendHash`: for each bucket in the order of names, its name, then every key and value. What
- *   differs between equal members (consistent index, term, storage version, marks of logs) is left
- *   out.
+ * - `BackendHash`: for each bucket in the order of names, its name, then every key and value.
  * - `RecordHash` (HashKV): the name `key`, then key and value of those records up to a revision
  *   that a compaction would keep.
  */
 
 import { crc32cUpdate, EMPTY_BYTES, equalBytes, utf8Bytes } from "@etcd-ts/base";
-import type { CommittedRoot } from "./backend-types.ts";
-import type { NodeFile } from "./node-file.ts";
+import type { Tree } from "../bbolt/index.ts";
+import type { DiskFile } from "../disk/disk.ts";
+import { NodeFile } from "./node-file.ts";
 import { recordMain, recordMinor } from "./record-key.ts";
 import { TreeWalk } from "./tree-walk.ts";
 
 const META = utf8Bytes("meta");
-const LEFT_OUT = ["consistent_index", "term", "storageVersion"].map(utf8Bytes);
+/** These keys of bucket `meta` differ between members with equal data. */
+const MEMBER_SPECIFIC = ["consistent_index", "term", "storageVersion"].map(utf8Bytes);
 
 /**
  * Work in slices. `run` reads at most one window of pages, and returns true when everything is
@@ -31,10 +31,13 @@ export class BackendHash implements HashJob {
   hash = 0;
   private readonly walk: TreeWalk;
   private readonly names: readonly Uint8Array[];
+  /** The keys of bucket `meta` that are not hashed. */
+  private readonly leftOut: readonly Uint8Array[];
   private entered = 0;
   private isMeta = false;
 
-  constructor(file: NodeFile, root: CommittedRoot) {
+  constructor(file: NodeFile, root: Tree, leftOut = MEMBER_SPECIFIC) {
+    this.leftOut = leftOut;
     this.walk = new TreeWalk(file, root);
     this.names = this.walk.bucketNames();
   }
@@ -60,31 +63,30 @@ export class BackendHash implements HashJob {
     const { node, keyStart, keyEnd, valueEnd } = this.walk.cursor;
     if (this.isMeta) {
       const key = node.subarray(keyStart, keyEnd);
-      if (LEFT_OUT.some((name) => equalBytes(name, key))) return;
+      if (this.leftOut.some((name) => equalBytes(name, key))) return;
     }
     this.hash = crc32cUpdate(this.hash, node, keyStart, valueEnd);
   }
 }
 
-/**
- * The revisions that a compaction keeps, ascending. `subs` holds the sub revision for each main
- * one.
- */
-export interface KeptRevisions {
-  readonly mains: Float64Array;
-  readonly subs: Uint32Array;
+/** Returns the hash that `etcdutl snapshot status` prints, which leaves out nothing. */
+export function hashOfFile(file: DiskFile, tree: Tree & { readonly pageBytes: number }): number {
+  const job = new BackendHash(new NodeFile(file, tree.pageBytes), tree, []);
+  while (!job.run());
+  return job.hash;
 }
 
 export interface RecordHashOptions {
   readonly revision: number;
-  /** -1 if there was no compaction. */
+  /** The compacted revision, or -1 if there was no compaction. */
   readonly compactRevision: number;
   /**
-   * Of the records at or below the compacted revision, only these count. Or else all puts count
-   * `except` some, given by {@link packRevision} in any order, and of the records without a value
-   * only the one at `raisedRevision`.
+   * The puts at or below the compacted revision that are left out, given by {@link packRevision} in
+   * any order.
    */
-  readonly kept: KeptRevisions | { readonly except: Float64Array; readonly raisedRevision: number };
+  readonly superseded: Float64Array;
+  /** At or below the compacted revision, a record without a value counts only at this revision. */
+  readonly raisedRevision: number;
 }
 
 /** A revision as one number, in the same order. NaN if it does not fit. */
@@ -97,7 +99,7 @@ export class RecordHash implements HashJob {
   private readonly walk: TreeWalk;
   private readonly options: RecordHashOptions;
   private readonly exists: boolean;
-  /** Position in the list of the options. */
+  /** The position in `superseded` that the walk has reached. */
   private next = 0;
   /**
    * Adjacent records of one leaf that are not hashed yet: long inputs are faster. They must end at
@@ -107,10 +109,10 @@ export class RecordHash implements HashJob {
   private start = 0;
   private end = 0;
 
-  constructor(file: NodeFile, root: CommittedRoot, options: RecordHashOptions) {
+  constructor(file: NodeFile, root: Tree, options: RecordHashOptions) {
     const name = utf8Bytes("key");
     this.options = options;
-    if ("except" in options.kept) options.kept.except.sort();
+    options.superseded.sort();
     this.walk = new TreeWalk(file, root);
     this.exists = this.walk.enter(name);
     this.hash = crc32cUpdate(0, name);
@@ -148,20 +150,14 @@ export class RecordHash implements HashJob {
     this.start = this.end;
   }
 
-  /** Must be called in ascending order. */
+  /** Whether a record is hashed. The caller must ask in ascending order. */
   private counts(main: number, minor: number, isEmpty: boolean): boolean {
-    const { compactRevision, kept } = this.options;
+    const { compactRevision, superseded, raisedRevision } = this.options;
     if (main > compactRevision) return true;
+    if (isEmpty) return main === raisedRevision;
     const isTombstone = (minor & 1) === 1;
-    const sub = minor >>> 1;
-    if ("except" in kept) {
-      if (isEmpty) return main === kept.raisedRevision;
-      const packed = packRevision(main, sub);
-      while (kept.except[this.next]! < packed) this.next++;
-      return !isTombstone && kept.except[this.next] !== packed;
-    }
-    const { mains, subs } = kept;
-    while (mains[this.next]! < main || (mains[this.next] === main && subs[this.next]! < sub)) this.next++;
-    return mains[this.next] === main && subs[this.next] === sub;
+    const packed = packRevision(main, minor >>> 1);
+    while (superseded[this.next]! < packed) this.next++;
+    return !isTombstone && superseded[this.next] !== packed;
   }
 }

@@ -155,8 +155,11 @@ test("data committed by the thread can be read by page, loaded, hashed and strea
     records = crc32cUpdate(records, encodeRecordKey(main, 0, main % 7 === 0));
     records = crc32cUpdate(records, recordValue(main));
   }
-  const kept = { mains: new Float64Array(0), subs: new Uint32Array(0) };
-  assert.equal(await reader.hashRecords(pin, { revision: 1000, compactRevision: -1, kept }), records);
+  const nothingLeftOut = { superseded: new Float64Array(0), raisedRevision: 0 };
+  assert.equal(
+    await reader.hashRecords(pin, { revision: 1000, compactRevision: -1, ...nothingLeftOut }),
+    records,
+  );
   let all = 0;
   for (const name of BUCKETS) {
     all = crc32cUpdate(all, utf8Bytes(name));

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { utf8Bytes } from "@etcd-ts/base";
+import { hashOfFile } from "../backend/database-hash.ts";
 import { NodeFile } from "../backend/node-file.ts";
 import { PageStream } from "../backend/page-stream.ts";
 import { FaultyDisk } from "../testing/faulty-disk.ts";
@@ -9,12 +10,10 @@ import { SCAN_START, type ScanPosition, scanStep } from "./checksum-scan.ts";
 import { CompactedCopy } from "./compacted-copy.ts";
 import { createDatabase } from "./create-database.ts";
 import { Database } from "./database.ts";
-import { DatabaseHash } from "./database-hash.ts";
 import { readMeta } from "./meta-page.ts";
 import { OperationPacker } from "./operation-batch.ts";
 import { checkDatabase } from "./page-check.ts";
 import { DatabaseError } from "./page-layout.ts";
-import { nodeReader } from "./page-store.ts";
 import { Salvage } from "./salvage.ts";
 
 const PATH = "/db";
@@ -70,8 +69,7 @@ const DAMAGES: Record<string, (bytes: Buffer, earlier: Buffer) => unknown> = {
 const READERS: Record<string, (disk: FaultyDisk) => unknown> = {
   "a cursor": (disk) => {
     const file = disk.open(PATH, "read");
-    const meta = readMeta(file);
-    new DatabaseHash({ node: nodeReader(file, PAGE, meta) }, meta.root).advance(ALL);
+    hashOfFile(file, readMeta(file));
   },
   "a commit": (disk) => write(open(disk), 7),
   "the search for free pages": (disk) => open(disk).findFreePages(ALL),

@@ -9,7 +9,6 @@ export { SCAN_START, type ScanPosition } from "./checksum-scan.ts";
 export { CompactedCopy } from "./compacted-copy.ts";
 export { createDatabase } from "./create-database.ts";
 export { type BucketOptions, type Commit, Database, type DatabaseOptions } from "./database.ts";
-export { DatabaseHash, type SkippedRecord } from "./database-hash.ts";
 export { DatabaseReader } from "./database-reader.ts";
 export { FreeListWalk } from "./free-list-walk.ts";
 export { decodeMeta, encodeMeta, findMeta, type Meta, readMeta } from "./meta-page.ts";

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom, utf8Bytes } from "@etcd-ts/base";
 import { IS_LONG } from "@etcd-ts/base/testing";
+import { hashOfFile } from "../backend/database-hash.ts";
 import { FaultyDisk } from "../testing/faulty-disk.ts";
 import type { NodeReference } from "./checksum.ts";
 import { createDatabase } from "./create-database.ts";
 import { Database } from "./database.ts";
-import { DatabaseHash } from "./database-hash.ts";
 import { OperationPacker } from "./operation-batch.ts";
 import { readNode } from "./page-store.ts";
 import { TreeDifference } from "./tree-difference.ts";
@@ -53,9 +53,10 @@ class Bench {
   }
 
   hash(root: NodeReference): number {
-    const hash = new DatabaseHash({ node: this.read }, root);
-    while (!hash.advance(1 << 20));
-    return hash.value;
+    const file = this.disk.open(PATH, "read");
+    const hash = hashOfFile(file, { root, highWaterMark: this.database.highWaterMark, pageBytes: 1024 });
+    file.close();
+    return hash;
   }
 }
 

@@ -10,6 +10,7 @@ import { utf8Bytes } from "@etcd-ts/base";
 import { upstream, withoutUpstream } from "@etcd-ts/harness";
 import { encodeVarint } from "@etcd-ts/proto";
 import { BUCKETS } from "../backend/backend-types.ts";
+import { hashOfFile } from "../backend/database-hash.ts";
 import { NodeFile } from "../backend/node-file.ts";
 import { PageStream } from "../backend/page-stream.ts";
 import type { OpenMode } from "../disk/disk.ts";
@@ -17,11 +18,9 @@ import { RealDisk, type RealFile } from "../disk/real-disk.ts";
 import { CompactedCopy } from "./compacted-copy.ts";
 import { createDatabase } from "./create-database.ts";
 import { Database } from "./database.ts";
-import { DatabaseHash } from "./database-hash.ts";
 import type { Meta } from "./meta-page.ts";
 import { OperationPacker } from "./operation-batch.ts";
 import { checkDatabase } from "./page-check.ts";
-import { readNode } from "./page-store.ts";
 
 const etcdutl = upstream("etcdutl");
 const skip = withoutUpstream("etcdutl");
@@ -182,11 +181,9 @@ function assertUpstreamAccepts(disk: RealDisk, path: string, database: Database)
 
 function hashOf(disk: RealDisk, path: string, meta: Meta): number {
   const file = disk.open(path, "read");
-  const pages = { node: (page: number) => readNode(file, page, meta.pageBytes, meta) };
-  const hash = new DatabaseHash(pages, meta.root);
-  while (!hash.advance(10_000));
+  const hash = hashOfFile(file, meta);
   file.close();
-  return hash.value;
+  return hash;
 }
 
 function status(path: string): Status {

@@ -1,6 +1,7 @@
 import { strict as assert } from "node:assert";
 import { describe, it } from "node:test";
 import { SeededRandom, utf8Bytes } from "@etcd-ts/base";
+import { hashOfFile } from "../backend/database-hash.ts";
 import { FaultyDisk } from "../testing/faulty-disk.ts";
 import { CompactedCopy } from "./compacted-copy.ts";
 import { createDatabase } from "./create-database.ts";
@@ -12,12 +13,10 @@ import {
   PlannedCrash,
   readContent,
 } from "./database-contract.ts";
-import { DatabaseHash } from "./database-hash.ts";
 import { encodeMeta, type Meta } from "./meta-page.ts";
 import { OperationPacker } from "./operation-batch.ts";
 import { checkDatabase } from "./page-check.ts";
 import { DatabaseError, writePageHeader, writeUint64 } from "./page-layout.ts";
-import { readNode } from "./page-store.ts";
 
 const PATH = "/db";
 const PAGE = 1024;
@@ -82,7 +81,7 @@ describe("a compacted copy", () => {
       const report = checkDatabase(disk, "/copy");
       assert.equal(report.pages, report.reachedPages, "no free page");
       assert.ok(target.size() <= Math.max(database.size, 4 * pageBytes));
-      assert.equal(hashOf(disk, "/copy", meta, 1), hashOf(disk, PATH, metaOf(database), ALL));
+      assert.equal(hashOf(disk, "/copy", meta), hashOf(disk, PATH, metaOf(database)));
     }
   });
 
@@ -102,12 +101,8 @@ describe("a compacted copy", () => {
   });
 });
 
-function hashOf(disk: FaultyDisk, path: string, meta: Meta, slice: number): number {
-  const file = disk.open(path, "read");
-  const pages = { node: (page: number) => readNode(file, page, meta.pageBytes, meta) };
-  const hash = new DatabaseHash(pages, meta.root);
-  while (!hash.advance(slice));
-  return hash.value;
+function hashOf(disk: FaultyDisk, path: string, meta: Meta): number {
+  return hashOfFile(disk.open(path, "read"), meta);
 }
 
 describe("a file with a stored free list", () => {
@@ -250,11 +245,7 @@ function damage(bytes: Uint8Array, random: SeededRandom): Uint8Array {
 
 function useEverything(disk: FaultyDisk): void {
   const database = open(disk);
-  const file = disk.open(PATH, "read");
-  const meta = metaOf(database);
-  const pages = { node: (page: number) => readNode(file, page, meta.pageBytes, meta) };
-  const hash = new DatabaseHash(pages, meta.root);
-  for (let slices = 0; !hash.advance(1000); slices++) if (slices > 1000) break;
+  hashOf(disk, PATH, metaOf(database));
   database.findFreePages(ALL);
   change(database, 0, 200, 50);
   change(database, 0, 150, undefined);
