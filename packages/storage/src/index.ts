@@ -1,3 +1,4 @@
+export type { WalMetadata } from "@etcd-ts/proto";
 export * from "./backend/backend-types.ts";
 export * from "./backend/commit-thread.ts";
 export * from "./backend/committer.ts";
@@ -38,4 +39,4 @@ export {
 export { DEFAULT_WAL_OPTIONS, type WalOptions, type WalState } from "./wal/wal-state.ts";
 export * from "./wal/wal-thread.ts";
 export * from "./wal/wal-writer.ts";
-export type { WalMetadata, WalSnapshot } from "./wal/walpb.ts";
+export type { WalSnapshot } from "./wal/walpb.ts";

@@ -9,7 +9,7 @@
  * change, which as V2 means: leave the joint configuration.
  */
 
-import { BYTES, sizeOfBigVarint, sizeOfVarint, VARINT, writeBigVarint, writeVarint } from "../wire/writer.ts";
+import { BYTES, bytesField, joinFields, VARINT, varintField } from "../wire/writer.ts";
 import type {
   ConfChange,
   ConfChangeSingle,
@@ -17,21 +17,15 @@ import type {
   ConfChangeType,
   ConfChangeV2,
 } from "./types.ts";
-import { sizeOfDelimited, WireReader, writeBytesField } from "./wire.ts";
+import { WireReader } from "./wire.ts";
 
-export function encodeConfChange(change: ConfChange): Uint8Array {
-  const context = change.context === undefined ? 0 : sizeOfDelimited(change.context.length);
-  const out = new Uint8Array(
-    3 + sizeOfBigVarint(change.id) + sizeOfVarint(change.type) + sizeOfBigVarint(change.nodeId) + context,
-  );
-  out[0] = 0x08;
-  let pos = writeBigVarint(out, 1, change.id);
-  out[pos] = 0x10;
-  pos = writeVarint(out, pos + 1, change.type);
-  out[pos] = 0x18;
-  pos = writeBigVarint(out, pos + 1, change.nodeId);
-  if (change.context !== undefined) writeBytesField(0x22, change.context, out, pos);
-  return out;
+export function encodeConfChange({ id, type, nodeId, context }: ConfChange): Uint8Array {
+  return joinFields([
+    varintField(1, id),
+    varintField(2, type),
+    varintField(3, nodeId),
+    bytesField(4, context),
+  ]);
 }
 
 export function decodeConfChange(bytes: Uint8Array): ConfChange {
@@ -51,23 +45,12 @@ export function decodeConfChange(bytes: Uint8Array): ConfChange {
   return { id, type: type as ConfChangeType, nodeId, context };
 }
 
-export function encodeConfChangeV2(change: ConfChangeV2): Uint8Array {
-  let size = 1 + sizeOfVarint(change.transition);
-  for (const single of change.changes) size += sizeOfDelimited(sizeOfSingle(single));
-  if (change.context !== undefined) size += sizeOfDelimited(change.context.length);
-  const out = new Uint8Array(size);
-  out[0] = 0x08;
-  let pos = writeVarint(out, 1, change.transition);
-  for (const single of change.changes) {
-    out[pos] = 0x12;
-    pos = writeVarint(out, pos + 1, sizeOfSingle(single));
-    out[pos] = 0x08;
-    pos = writeVarint(out, pos + 1, single.type);
-    out[pos] = 0x10;
-    pos = writeBigVarint(out, pos + 1, single.nodeId);
-  }
-  if (change.context !== undefined) writeBytesField(0x1a, change.context, out, pos);
-  return out;
+export function encodeConfChangeV2({ transition, changes, context }: ConfChangeV2): Uint8Array {
+  return joinFields([
+    varintField(1, transition),
+    ...changes.map((single) => bytesField(2, encodeSingle(single))),
+    bytesField(3, context),
+  ]);
 }
 
 export function decodeConfChangeV2(bytes: Uint8Array): ConfChangeV2 {
@@ -85,8 +68,8 @@ export function decodeConfChangeV2(bytes: Uint8Array): ConfChangeV2 {
   return { transition: transition as ConfChangeTransition, changes, context };
 }
 
-function sizeOfSingle(single: ConfChangeSingle): number {
-  return 2 + sizeOfVarint(single.type) + sizeOfBigVarint(single.nodeId);
+function encodeSingle({ type, nodeId }: ConfChangeSingle): Uint8Array {
+  return joinFields([varintField(1, type), varintField(2, nodeId)]);
 }
 
 function readSingle(reader: WireReader): ConfChangeSingle {

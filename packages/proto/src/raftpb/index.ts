@@ -20,10 +20,6 @@ export {
   decodeSnapshot,
   encodeConfState,
   encodeSnapshot,
-  sizeOfConfState,
-  sizeOfSnapshot,
-  writeConfState,
-  writeSnapshot,
 } from "./snapshot.ts";
 export * from "./types.ts";
-export { RaftpbError } from "./wire.ts";
+export { RaftpbError, WireReader } from "./wire.ts";

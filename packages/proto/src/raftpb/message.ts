@@ -12,7 +12,7 @@
 
 import { BYTES, sizeOfBigVarint, sizeOfVarint, VARINT, writeBigVarint, writeVarint } from "../wire/writer.ts";
 import { readEntry, sizeOfEntry, writeEntry } from "./entry.ts";
-import { readSnapshot, sizeOfSnapshot, writeSnapshot } from "./snapshot.ts";
+import { encodeSnapshot, readSnapshot } from "./snapshot.ts";
 import { type Entry, Message, type MessageType } from "./types.ts";
 import { RaftpbError, sizeOfDelimited, WireReader, writeBytesField } from "./wire.ts";
 
@@ -31,7 +31,8 @@ export function sizeOfMessage(message: Message): number {
   size += sizeOfVarint(message.term) + sizeOfVarint(message.logTerm) + sizeOfVarint(message.index);
   size += sizeOfVarint(message.commit) + sizeOfVarint(message.rejectHint) + sizeOfBigVarint(message.vote);
   for (const entry of message.entries) size += sizeOfDelimited(sizeOfEntry(entry));
-  if (message.snapshot !== undefined) size += sizeOfDelimited(sizeOfSnapshot(message.snapshot));
+  // A snapshot is rare and holds only the membership, so it may be encoded twice.
+  if (message.snapshot !== undefined) size += sizeOfDelimited(encodeSnapshot(message.snapshot).length);
   if (message.context !== undefined) size += sizeOfDelimited(message.context.length);
   for (const response of message.responses) size += sizeOfDelimited(sizeOfMessage(response));
   return size;
@@ -50,11 +51,7 @@ export function writeMessage(message: Message, out: Uint8Array, position: number
   }
   out[pos] = 0x40;
   pos = writeVarint(out, pos + 1, message.commit);
-  if (message.snapshot !== undefined) {
-    out[pos] = 0x4a;
-    pos = writeVarint(out, pos + 1, sizeOfSnapshot(message.snapshot));
-    pos = writeSnapshot(message.snapshot, out, pos);
-  }
+  if (message.snapshot !== undefined) pos = writeBytesField(0x4a, encodeSnapshot(message.snapshot), out, pos);
   out[pos] = 0x50;
   out[pos + 1] = message.reject ? 1 : 0;
   out[pos + 2] = 0x58;

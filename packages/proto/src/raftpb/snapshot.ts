@@ -10,34 +10,18 @@
  * read.
  */
 
-import { BYTES, sizeOfBigVarint, sizeOfVarint, VARINT, writeBigVarint, writeVarint } from "../wire/writer.ts";
+import { BYTES, bytesField, joinFields, VARINT, varintField } from "../wire/writer.ts";
 import { type ConfState, EMPTY_CONF_STATE, type Snapshot, type SnapshotMetadata } from "./types.ts";
-import { sizeOfDelimited, WireReader, writeBytesField } from "./wire.ts";
-
-export function sizeOfConfState(state: ConfState): number {
-  return (
-    sizeOfIds(state.voters) +
-    sizeOfIds(state.learners) +
-    sizeOfIds(state.votersOutgoing) +
-    sizeOfIds(state.learnersNext) +
-    2
-  );
-}
-
-export function writeConfState(state: ConfState, out: Uint8Array, position: number): number {
-  let pos = writeIds(0x08, state.voters, out, position);
-  pos = writeIds(0x10, state.learners, out, pos);
-  pos = writeIds(0x18, state.votersOutgoing, out, pos);
-  pos = writeIds(0x20, state.learnersNext, out, pos);
-  out[pos] = 0x28;
-  out[pos + 1] = state.autoLeave ? 1 : 0;
-  return pos + 2;
-}
+import { WireReader } from "./wire.ts";
 
 export function encodeConfState(state: ConfState): Uint8Array {
-  const out = new Uint8Array(sizeOfConfState(state));
-  writeConfState(state, out, 0);
-  return out;
+  return joinFields([
+    ...state.voters.map((id) => varintField(1, id)),
+    ...state.learners.map((id) => varintField(2, id)),
+    ...state.votersOutgoing.map((id) => varintField(3, id)),
+    ...state.learnersNext.map((id) => varintField(4, id)),
+    varintField(5, state.autoLeave ? 1 : 0),
+  ]);
 }
 
 export function decodeConfState(bytes: Uint8Array): ConfState {
@@ -81,23 +65,8 @@ function idListOf(
   }
 }
 
-export function sizeOfSnapshot(snapshot: Snapshot): number {
-  const metadata = sizeOfDelimited(sizeOfMetadata(snapshot.metadata));
-  return snapshot.data === undefined ? metadata : sizeOfDelimited(snapshot.data.length) + metadata;
-}
-
-export function writeSnapshot(snapshot: Snapshot, out: Uint8Array, position: number): number {
-  let pos = position;
-  if (snapshot.data !== undefined) pos = writeBytesField(0x0a, snapshot.data, out, pos);
-  out[pos] = 0x12;
-  pos = writeVarint(out, pos + 1, sizeOfMetadata(snapshot.metadata));
-  return writeMetadata(snapshot.metadata, out, pos);
-}
-
-export function encodeSnapshot(snapshot: Snapshot): Uint8Array {
-  const out = new Uint8Array(sizeOfSnapshot(snapshot));
-  writeSnapshot(snapshot, out, 0);
-  return out;
+export function encodeSnapshot({ data, metadata }: Snapshot): Uint8Array {
+  return joinFields([bytesField(1, data), bytesField(2, encodeMetadata(metadata))]);
 }
 
 /** `data` of the result is a view of `bytes`. */
@@ -117,19 +86,8 @@ export function readSnapshot(reader: WireReader): Snapshot {
   return { data, metadata };
 }
 
-function sizeOfMetadata(metadata: SnapshotMetadata): number {
-  const confState = sizeOfDelimited(sizeOfConfState(metadata.confState));
-  return confState + 2 + sizeOfVarint(metadata.index) + sizeOfVarint(metadata.term);
-}
-
-function writeMetadata(metadata: SnapshotMetadata, out: Uint8Array, position: number): number {
-  out[position] = 0x0a;
-  let pos = writeVarint(out, position + 1, sizeOfConfState(metadata.confState));
-  pos = writeConfState(metadata.confState, out, pos);
-  out[pos] = 0x10;
-  pos = writeVarint(out, pos + 1, metadata.index);
-  out[pos] = 0x18;
-  return writeVarint(out, pos + 1, metadata.term);
+function encodeMetadata({ confState, index, term }: SnapshotMetadata): Uint8Array {
+  return joinFields([bytesField(1, encodeConfState(confState)), varintField(2, index), varintField(3, term)]);
 }
 
 function readMetadata(reader: WireReader): SnapshotMetadata {
@@ -144,19 +102,4 @@ function readMetadata(reader: WireReader): SnapshotMetadata {
     else reader.skip(tag);
   }
   return { confState, index, term };
-}
-
-function sizeOfIds(ids: readonly bigint[]): number {
-  let size = 0;
-  for (const id of ids) size += 1 + sizeOfBigVarint(id);
-  return size;
-}
-
-function writeIds(tag: number, ids: readonly bigint[], out: Uint8Array, position: number): number {
-  let pos = position;
-  for (const id of ids) {
-    out[pos] = tag;
-    pos = writeBigVarint(out, pos + 1, id);
-  }
-  return pos;
 }

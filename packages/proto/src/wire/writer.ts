@@ -4,7 +4,7 @@
  * integers; negative ones take ten bytes.
  */
 
-import { assert, concatBytes, utf8Length, writeUtf8 } from "@etcd-ts/base";
+import { assert, concatBytes, EMPTY_BYTES, utf8Length, writeUtf8 } from "@etcd-ts/base";
 import { hiWord, loWord } from "./words.ts";
 
 // Wire types: the low three bits of a tag.
@@ -150,12 +150,18 @@ export function encodeVarint(value: number | bigint): Uint8Array {
   return buf.slice(0, typeof value === "bigint" ? writeBigVarint(buf, 0, value) : writeVarint(buf, 0, value));
 }
 
+/** Joins encoded fields to a message that has memory of its own. */
+export function joinFields(fields: readonly Uint8Array[]): Uint8Array {
+  return new Uint8Array(concatBytes(fields));
+}
+
 /** A varint field, with its tag. */
 export function varintField(field: number, value: number | bigint): Uint8Array {
   return concatBytes([encodeVarint(field * 8 + VARINT), encodeVarint(value)]);
 }
 
-/** A length-delimited field, with its tag. */
-export function bytesField(field: number, bytes: Uint8Array): Uint8Array {
+/** A length-delimited field, with its tag. An absent value takes no bytes. */
+export function bytesField(field: number, bytes: Uint8Array | undefined): Uint8Array {
+  if (bytes === undefined) return EMPTY_BYTES;
   return concatBytes([encodeVarint(field * 8 + BYTES), encodeVarint(bytes.length), bytes]);
 }

@@ -7,10 +7,18 @@
  *     TTTTTTTTTTTTTTTT-IIIIIIIIIIIIIIII.snap      term, then index, 16 hex digits each
  */
 
-import { asBuffer, crc32c, errorMessage } from "@etcd-ts/base";
-import { decodeSnapshot, encodeSnapshot, encodeVarint, type Snapshot } from "@etcd-ts/proto";
+import { crc32c, errorMessage } from "@etcd-ts/base";
+import {
+  BYTES,
+  bytesField,
+  decodeSnapshot,
+  encodeSnapshot,
+  type Snapshot,
+  VARINT,
+  varintField,
+  WireReader,
+} from "@etcd-ts/proto";
 import { hex16 } from "../wal/segment-name.ts";
-import { decodeFields } from "../wal/walpb.ts";
 
 export class SnapError extends Error {
   override readonly name = "SnapError";
@@ -24,17 +32,22 @@ export class SnapError extends Error {
 
 export function encodeSnapFile(snapshot: Snapshot): Uint8Array {
   const data = encodeSnapshot(snapshot);
-  const head = [0x08, ...encodeVarint(crc32c(data)), 0x12, ...encodeVarint(data.length)];
-  return Buffer.concat([Uint8Array.from(head), asBuffer(data)]);
+  return Buffer.concat([varintField(1, crc32c(data)), bytesField(2, data)]);
 }
 
 /** Throws a {@link SnapError} that names `path` if the bytes are not a snapshot or are damaged. */
 export function decodeSnapFile(path: string, bytes: Uint8Array): Snapshot {
   if (bytes.length === 0) throw new SnapError(path, "the file is empty");
   try {
-    const fields = decodeFields(bytes);
-    const crc = Number(fields.scalars.get(1) ?? 0n);
-    const data = fields.messages.get(2);
+    const reader = new WireReader(bytes);
+    let crc = 0;
+    let data: Uint8Array | undefined;
+    while (!reader.done()) {
+      const tag = reader.tag();
+      if (tag === (8 | VARINT)) crc = reader.varint();
+      else if (tag === (16 | BYTES)) data = reader.view();
+      else reader.skip(tag);
+    }
     if (data === undefined || data.length === 0 || crc === 0)
       throw new SnapError(path, "the snapshot is empty");
     if (crc32c(data) !== crc) throw new SnapError(path, "crc mismatch");

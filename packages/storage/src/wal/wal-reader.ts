@@ -12,10 +12,12 @@ import {
   type ConfState,
   decodeEntry,
   decodeHardState,
+  decodeWalMetadata,
   EMPTY_HARD_STATE,
   type Entry,
   EntryType,
   type HardState,
+  type WalMetadata,
 } from "@etcd-ts/proto";
 import type { Disk, DiskFile } from "../disk/disk.ts";
 import {
@@ -28,7 +30,7 @@ import {
 import { RecordType, WalError } from "./record.ts";
 import { type SegmentName, segmentPositionAt, segmentsAmong } from "./segment-name.ts";
 import { SegmentOutline } from "./segment-outline.ts";
-import { decodeWalMetadata, decodeWalSnapshot, type WalMetadata, type WalSnapshot } from "./walpb.ts";
+import { decodeWalSnapshot, type WalSnapshot } from "./walpb.ts";
 
 /** Where reading begins: the snapshot that the caller has, or `LOG_START`. */
 export interface WalPosition {

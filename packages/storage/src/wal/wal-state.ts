@@ -3,9 +3,9 @@
  * writes it.
  */
 
+import { encodeWalMetadata, type WalMetadata } from "@etcd-ts/proto";
 import { SEGMENT_SIZE_BYTES } from "./record.ts";
 import type { SegmentName } from "./segment-name.ts";
-import { encodeWalMetadata, type WalMetadata } from "./walpb.ts";
 
 export interface WalOptions {
   /**

@@ -18,6 +18,7 @@
  */
 
 import { assert } from "@etcd-ts/base";
+import type { WalMetadata } from "@etcd-ts/proto";
 import { decodeEntry, decodeHardState, EMPTY_HARD_STATE, type HardState } from "@etcd-ts/proto";
 import { type Disk, type DiskFile, parentOf } from "../disk/disk.ts";
 import { Preallocation } from "./preallocation.ts";
@@ -27,7 +28,7 @@ import { type SegmentName, segmentName } from "./segment-name.ts";
 import { BATCH_RECORD_HEADER_BYTES, type WalBatch } from "./wal-batch.ts";
 import { listSegments } from "./wal-reader.ts";
 import { DEFAULT_WAL_OPTIONS, emptyState, type WalOptions, type WalState } from "./wal-state.ts";
-import { decodeWalSnapshot, encodeWalSnapshot, type WalMetadata } from "./walpb.ts";
+import { decodeWalSnapshot, encodeWalSnapshot } from "./walpb.ts";
 
 /** Framed records are written when this buffer is full. It grows up to a limit. */
 const BUFFER_BYTES_MIN = 65_536;
