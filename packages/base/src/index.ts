@@ -10,6 +10,7 @@ export { HOUR, MILLISECOND, MINUTE, type Nanoseconds, parseDuration, SECOND } fr
 export * from "./errors.ts";
 export * from "./fair-queue.ts";
 export * from "./first-index.ts";
+export * from "./go-format.ts";
 export { APPLY_SECONDS, DISK_SECONDS, exponentialBounds, Histogram } from "./histogram.ts";
 export * from "./human-text.ts";
 export * from "./input-buffer.ts";

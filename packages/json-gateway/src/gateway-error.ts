@@ -1,9 +1,9 @@
 /** The form of errors in the gateway, and the HTTP status of each gRPC code (`errors.md` 6). */
 
+import { escapeForHtml } from "@etcd-ts/base";
 import { Code, type GrpcServerOptions } from "@etcd-ts/grpc";
 import { type Exchange, type HeaderFields, JSON_TYPE } from "@etcd-ts/http";
 import type { Status } from "@etcd-ts/proto";
-import { escapeForHtml } from "./json-printer.ts";
 
 const HTTP_STATUS: Readonly<Record<Code, number>> = {
   [Code.OK]: 200,

@@ -9,7 +9,7 @@
  */
 
 import { isUtf8 } from "node:buffer";
-import { asBuffer, assert } from "@etcd-ts/base";
+import { asBuffer, assert, escapeForHtml } from "@etcd-ts/base";
 import { CHUNK_CHARACTERS } from "./limits.ts";
 import type { FieldPlan, MessagePlan } from "./message-plan.ts";
 
@@ -191,13 +191,6 @@ function scalarText({ field, enumType }: FieldPlan, value: number | bigint): str
     default:
       return String(value);
   }
-}
-
-export function escapeForHtml(json: string): string {
-  return json.replace(
-    /[<>&\u2028\u2029]/g,
-    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
 }
 
 const NOTHING = Buffer.alloc(0);

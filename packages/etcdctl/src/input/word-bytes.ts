@@ -15,11 +15,6 @@ export function strayByte(byte: number): string {
   return String.fromCharCode(STRAY + byte);
 }
 
-/** Undefined if the character does not represent a byte. */
-export function strayByteOf(code: number): number | undefined {
-  return code >= STRAY + 0x80 && code <= STRAY + 0xff ? code - STRAY : undefined;
-}
-
 export function wordBytes(word: string): Uint8Array {
   if (!STRAY_BYTES.test(word)) return utf8Bytes(word);
   // The separated parts have odd indexes.

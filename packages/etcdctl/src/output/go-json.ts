@@ -4,6 +4,7 @@
  * base64.
  */
 
+import { escapeForHtml } from "@etcd-ts/base";
 import { type FieldDescriptor, messageCodecs, messageDescriptors } from "@etcd-ts/proto";
 
 /** JSON that is built by hand. `raw` is written unchanged. */
@@ -23,11 +24,11 @@ export class RawJson {
 
 export function jsonText(value: Json): string {
   if (value instanceof RawJson) return value.text;
-  if (typeof value === "string") return stringText(value);
+  if (typeof value === "string") return escapeForHtml(JSON.stringify(value));
   if (value === null || typeof value !== "object") return String(value);
   if (isList(value)) return `[${value.map(jsonText).join(",")}]`;
   const fields = Object.entries(value).flatMap(([name, field]) =>
-    field === undefined ? [] : [`${stringText(name)}:${jsonText(field)}`],
+    field === undefined ? [] : [`${escapeForHtml(JSON.stringify(name))}:${jsonText(field)}`],
   );
   return `{${fields.join(",")}}`;
 }
@@ -77,13 +78,5 @@ function fieldJson(field: FieldDescriptor, value: unknown): string | undefined {
 function valueJson(field: FieldDescriptor, value: unknown): string {
   if (field.type === "message") return messageJson(field.typeName!, value).text;
   if (field.type === "bytes") return `"${Buffer.from(value as Uint8Array).toString("base64")}"`;
-  return typeof value === "string" ? stringText(value) : String(value);
-}
-
-/** Go escapes the characters that have a meaning in HTML. */
-function stringText(text: string): string {
-  return JSON.stringify(text).replace(
-    /[<>&\u2028\u2029]/g,
-    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
+  return typeof value === "string" ? escapeForHtml(JSON.stringify(value)) : String(value);
 }

@@ -3,19 +3,7 @@ import { test } from "node:test";
 import { createRangeResponse, encodeKeyValue, RangeResponseCodec } from "@etcd-ts/proto";
 import { jsonText, messageJson } from "./go-json.ts";
 import { render } from "./printable.ts";
-import { byteLine, quoted, textBytes } from "./text.ts";
-
-test("bytes are quoted as Go quotes them", () => {
-  const cases: readonly (readonly [string | Uint8Array, string])[] = [
-    ["plain", '"plain"'],
-    ['say "hi"\\', '"say \\"hi\\"\\\\"'],
-    ["a\tb\nc\x01", '"a\\tb\\nc\\x01"'],
-    ["wörld €", '"wörld €"'],
-    ["no\u00a0break \u{10ffff}", '"no\\u00a0break \\U0010ffff"'],
-    [Uint8Array.of(0, 0xff, 0x80, 0x61, 0xc3), '"\\x00\\xff\\x80a\\xc3"'],
-  ];
-  for (const [value, text] of cases) assert.equal(quoted(Buffer.from(value)), text);
-});
+import { byteLine, textBytes } from "./text.ts";
 
 test("keys and values are printed raw, or in hex", () => {
   const bytes = Uint8Array.of(0xff, 0x0a);

@@ -4,35 +4,16 @@
  * and are shown as UTF-8.
  */
 
-const SHORT_ESCAPES: Readonly<Record<string, string>> = {
-  "\x07": "\\a",
-  "\b": "\\b",
-  "\f": "\\f",
-  "\n": "\\n",
-  "\r": "\\r",
-  "\t": "\\t",
-  "\v": "\\v",
-  "\\": "\\\\",
-  '"': '\\"',
-};
+import { goEscape } from "@etcd-ts/base";
 
 /** The UTF-8 text in a latin1 string. */
 export function textOf(latin1: string): string {
   return Buffer.from(latin1, "latin1").toString("utf8");
 }
 
-/** A header value in double quotes. Characters that cannot be printed are escaped. */
+/** Puts a header value in double quotes, and escapes its control characters. */
 export function quoted(latin1: string): string {
-  let out = '"';
-  for (const character of textOf(latin1)) {
-    const code = character.codePointAt(0) as number;
-    const short = SHORT_ESCAPES[character];
-    if (short !== undefined) out += short;
-    else if (code < 0x20 || code === 0x7f) out += `\\x${code.toString(16).padStart(2, "0")}`;
-    else if (code >= 0x80 && code < 0xa1) out += `\\u${code.toString(16).padStart(4, "0")}`;
-    else out += character;
-  }
-  return `${out}"`;
+  return `"${textOf(latin1).replace(/["\\\p{Cc}\xa0]/gu, goEscape)}"`;
 }
 
 const NEEDS_PERCENT = /[^\x20-\x24\x26-\x7e]/;

@@ -4,6 +4,7 @@
  * upstream prints them.
  */
 
+import { goQuote } from "@etcd-ts/base";
 import {
   type ConfChangeSingle,
   ConfChangeTransition,
@@ -21,7 +22,6 @@ import {
 } from "@etcd-ts/proto";
 import { asConfChangeV2 } from "../confchange/changer.ts";
 import { LOCAL_APPEND_THREAD, LOCAL_APPLY_THREAD } from "../message-kinds.ts";
-import { quoteBytes } from "./quote.ts";
 
 const NO_BYTES = new Uint8Array(0);
 const messageTypeNames = namesOf("Msg", MessageType);
@@ -58,7 +58,7 @@ function describeEntryData(entry: Entry): string {
   if (entry.type === EntryType.ConfChange)
     return describeChanges(asConfChangeV2(decodeConfChange(data)).changes);
   if (entry.type === EntryType.ConfChangeV2) return describeChanges(decodeConfChangeV2(data).changes);
-  return quoteBytes(data);
+  return goQuote(data);
 }
 
 export function describeChanges(changes: readonly ConfChangeSingle[]): string {
@@ -72,7 +72,7 @@ export function describeConfChange(change: ConfChangeV2): string {
     text += ` changes:{type:${changeTypeNames[type] ?? type} node_id:${nodeId}}`;
   }
   const context = change.context ?? NO_BYTES;
-  return context.length === 0 ? text : `${text} context:${quoteBytes(context)}`;
+  return context.length === 0 ? text : `${text} context:${goQuote(context)}`;
 }
 
 export function describeMessage(message: Message, indent = ""): string {

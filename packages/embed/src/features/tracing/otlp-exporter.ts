@@ -4,8 +4,8 @@
  * queue is limited; spans above the limit are dropped and counted.
  */
 
-import { type ClientHttp2Session, connect, constants } from "node:http2";
-import { HERE, type Logger } from "@etcd-ts/base";
+import { errorMessage, HERE, type Logger, splitHostPort } from "@etcd-ts/base";
+import { GrpcChannel } from "@etcd-ts/grpc";
 import { type Attributes, encodeExport, type Span } from "./otlp-message.ts";
 
 const PATH = "/opentelemetry.proto.collector.trace.v1.TraceService/Export";
@@ -28,10 +28,11 @@ export class OtlpExporter {
   private queue: Span[] = [];
   private dropped = 0;
   private timer: NodeJS.Timeout | undefined;
-  private session: ClientHttp2Session | undefined;
+  private readonly channel: GrpcChannel;
 
   constructor(options: ExporterOptions) {
     this.options = options;
+    this.channel = channelTo(options.address);
   }
 
   add(span: Span): void {
@@ -65,43 +66,28 @@ export class OtlpExporter {
   /** A stop does not wait for a collector that does not respond. */
   async close(): Promise<void> {
     await Promise.race([this.flush(), new Promise((resolve) => setTimeout(resolve, CLOSE_TIMEOUT_MS))]);
-    this.session?.destroy();
+    this.channel.close();
   }
 
-  /** Resolves with the reason if it failed, or with undefined. */
-  private send(message: Buffer): Promise<string | undefined> {
-    return new Promise((resolve) => {
-      const stream = this.connected().request({
-        [constants.HTTP2_HEADER_METHOD]: "POST",
-        [constants.HTTP2_HEADER_PATH]: PATH,
-        "content-type": "application/grpc",
-        te: "trailers",
+  /** Resolves with the reason if the call failed, or with undefined. */
+  private async send(message: Buffer): Promise<string | undefined> {
+    try {
+      // With `connectWaitMs`, the call fails as soon as an attempt to connect has failed.
+      await this.channel.unary(PATH, message, {
+        timeoutMs: EXPORT_TIMEOUT_MS,
+        connectWaitMs: EXPORT_TIMEOUT_MS,
       });
-      const onFields = (fields: Record<string, unknown>): void => {
-        const status = fields["grpc-status"];
-        if (status !== undefined)
-          resolve(status === "0" ? undefined : String(fields["grpc-message"] ?? status));
-      };
-      stream.on("response", onFields).on("trailers", onFields);
-      stream.on("error", (error) => resolve(error.message));
-      stream.on("close", () => resolve("the collector closed the call"));
-      stream.setTimeout(EXPORT_TIMEOUT_MS, () =>
-        stream.destroy(new Error("the collector did not respond in time")),
-      );
-      stream.resume();
-      const prefix = Buffer.alloc(5);
-      prefix.writeUInt32BE(message.length, 1);
-      stream.end(Buffer.concat([prefix, message]));
-    });
+      return undefined;
+    } catch (error) {
+      return errorMessage(error);
+    }
   }
+}
 
-  private connected(): ClientHttp2Session {
-    if (this.session !== undefined && !this.session.destroyed && !this.session.closed) return this.session;
-    const session = connect(`http://${this.options.address}`);
-    // The current request gets the error too. The next batch opens a new connection.
-    session.on("error", () => undefined);
-    session.unref();
-    this.session = session;
-    return session;
-  }
+function channelTo(address: string): GrpcChannel {
+  const { host, port } = splitHostPort(address) ?? { host: address, port: "80" };
+  const isValid = /^\d+$/.test(port) && Number(port) <= 0xffff;
+  return new GrpcChannel({
+    address: isValid ? { host, port: Number(port) } : { fault: `address ${port}: invalid port` },
+  });
 }

@@ -130,6 +130,6 @@ test("an unreachable collector causes dropped spans and one log line", async () 
   await exporter.flush();
   assert.equal(logged.length, 1);
   assert.equal(logged[0]!.spans, 3);
-  assert.match(String(logged[0]!.error), /ECONNREFUSED/);
+  assert.match(String(logged[0]!.error), /connection refused/);
   await exporter.close();
 });
