@@ -33,7 +33,13 @@ export { planText, Repair, RepairError } from "./repair/repair.ts";
 export { examineBackup, fetchBackup, startEmpty } from "./repair/sources.ts";
 export { check, type LiveCluster } from "./restore/check.ts";
 export { consentToRestore, EmptyStart } from "./restore/cluster-restore.ts";
-export { type Change, findChanges, type Restored, restore, withScratch } from "./restore/operations.ts";
+export {
+  findChanges,
+  type Restored,
+  type RevisionSummary,
+  restore,
+  withScratch,
+} from "./restore/operations.ts";
 export { type RestoredCluster, writeRestored } from "./restore/restored-member.ts";
 export { storeSnapshot } from "./restore/snapshot-stream.ts";
 export { type CompareHashes, MemberSource } from "./upload/member-source.ts";

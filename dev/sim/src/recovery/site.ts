@@ -150,7 +150,7 @@ export class Site {
     return this.until(() => found.size === keys.length) ? keys.filter((key) => !found.get(key)) : undefined;
   }
 
-  /** Gives each uploader its turn. */
+  /** Lets each uploader do the work that is due. */
   async upload(): Promise<void> {
     for (const { simulated } of this.cluster.running) {
       const backup = simulated.member?.isPublished && this.backups.get(simulated.member);

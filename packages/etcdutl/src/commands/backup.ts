@@ -25,7 +25,7 @@ import {
   writeOutOf,
 } from "@etcd-ts/command-line";
 import { parseInitialCluster } from "@etcd-ts/peer";
-import type { Change, Restored, Target } from "@etcd-ts/recovery";
+import type { Restored, RevisionSummary, Target } from "@etcd-ts/recovery";
 import { GLOBAL_FLAGS, type GlobalFlags } from "./global-flags.ts";
 import { connectTo, liveCluster } from "./live-cluster.ts";
 
@@ -364,7 +364,7 @@ async function changes({
 }: Context<typeof CHANGES_FLAGS>): Promise<Output> {
   const limit = flags.limit;
   if (limit === 0) throw new CommandError(EXIT_BAD_ARGUMENTS, "--limit must be positive");
-  const recent: Change[] = [];
+  const recent: RevisionSummary[] = [];
   let count = 0;
   await backup.findChanges(archive, {
     ...options,

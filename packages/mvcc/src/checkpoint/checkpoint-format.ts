@@ -23,7 +23,7 @@ export interface Block {
 export const CHANGE_NUMBERS = 4;
 /** The number of the key, and one change. */
 export const HISTORY_NUMBERS = 1 + CHANGE_NUMBERS;
-/** A revision and an entry. */
+/** An entry of the generation log is stored with its revision. */
 export const GENERATION_ENTRY_BYTES = 12;
 
 /** The member that the checkpoint belongs to. */

@@ -10,10 +10,10 @@
 
 import { assert } from "@etcd-ts/base";
 import { writeBigVarint, writeVarint } from "@etcd-ts/proto";
+import { KeyCursor } from "../index/key-cursor.ts";
 import type { KeyIndex, SupersededLeases } from "../index/key-index.ts";
 import { LIVE } from "../index/key-slots.ts";
 import { sharedLength } from "../index/record-keys.ts";
-import { TreeCursor } from "../index/tree-cursor.ts";
 import { slotOf } from "../index/tree-nodes.ts";
 import { copyBytes } from "../records/key-value.ts";
 import {
@@ -27,7 +27,7 @@ import {
 const LOWEST_KEY = new Uint8Array(0);
 const KEYS_PER_BLOCK = 16 * 1024;
 const FIRST_KEY_BYTES = 512 * 1024;
-/** A 64-bit varint and two lengths. */
+/** Besides its bytes, a key needs space for a 64-bit varint and two lengths. */
 const KEY_OVERHEAD_BYTES = 32;
 const HISTORIES_PER_BLOCK = 16 * 1024;
 const GENERATION_ENTRIES_PER_BLOCK = 8 * 1024;
@@ -113,7 +113,7 @@ export class IndexImage implements SupersededLeases {
   }
 
   private walkKeys(budget: number): Block | undefined {
-    const cursor = new TreeCursor(this.index.tree);
+    const cursor = new KeyCursor(this.index.tree);
     cursor.seek(this.lastKey, undefined, false);
     let left = budget;
     do {
@@ -122,7 +122,8 @@ export class IndexImage implements SupersededLeases {
         const slot = slotOf(cursor.words[cursor.slots + cursor.entry] as number);
         if (slot === this.lastSlot) continue;
         if (this.keyCount === KEYS_PER_BLOCK) return this.takeKeys();
-        if (left-- <= 0) return undefined;
+        if (left <= 0) return undefined;
+        left--;
         this.addKey(slot);
       }
     } while (cursor.nextLeaf());
@@ -192,7 +193,8 @@ export class IndexImage implements SupersededLeases {
     let left = budget;
     while (this.number < this.keysInAll) {
       if (this.historyCount === HISTORIES_PER_BLOCK) return this.takeHistories();
-      if (left-- <= 0) return undefined;
+      if (left <= 0) return undefined;
+      left--;
       this.addHistoryEntry(this.slotOfNumber[this.number] as number);
     }
     this.phase = "generations";

@@ -21,7 +21,7 @@ const FIRST_KEY_BYTES = 1024;
 
 export class IndexReader {
   private readonly index: KeyIndex;
-  /** By slot: the hash of its key. */
+  /** The hash of each slot's key. */
   private hashes: Int32Array;
   /** The last key read. The next one shares its beginning. */
   private key = new Uint8Array(FIRST_KEY_BYTES);

@@ -130,7 +130,8 @@ export class Removal implements Task, FinishedCompaction {
     this.hashing?.add(main, sub, tombstone, isKept, bytes, start, end);
     if (!isKept) this.dropped.push({ slot, main, sub, tombstone });
     this.visited += Math.floor(key.length / KEY_BYTES_PER_RECORD + (end - start) / BYTES_PER_RECORD);
-    return ++this.visited < this.budget;
+    this.visited++;
+    return this.visited < this.budget;
   };
 
   private drop(): void {

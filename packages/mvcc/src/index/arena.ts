@@ -48,7 +48,7 @@ export interface ArenaParts {
 const SHELF_COUNT = 2 * VALUES;
 
 export class Arena {
-  /** By slab number. Number 0 is not used, so that no reference is 0. */
+  /** The slabs by their number. Number 0 is not used, so that no reference is 0. */
   readonly slabs: (Slab | undefined)[] = [undefined];
   /** Bytes of slots in use, including retired ones. */
   usedBytes = 0;
@@ -459,7 +459,7 @@ class ReferenceQueue {
     this.buffer[this.end++] = reference;
   }
 
-  /** Must not be empty. */
+  /** Removes and returns the first reference. The queue must not be empty. */
   shift(): number {
     return this.buffer[this.first++] as number;
   }

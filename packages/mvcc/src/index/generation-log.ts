@@ -94,7 +94,7 @@ export class GenerationLog {
     this.slots.push(new Int32Array(CHUNK));
   }
 
-  /** For transfer to another thread. Nothing may ever have been trimmed. */
+  /** Returns the memory for another thread. The log must never have been trimmed. */
   detach(): GenerationParts {
     assert(this.first === 0, "generations are taken apart when none is forgotten");
     return { revisions: this.revisions, slots: this.slots, length: this.endPosition };

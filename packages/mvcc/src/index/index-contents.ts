@@ -1,15 +1,15 @@
 /** Everything that an index contains, as plain values. Tests compare two indexes with it. */
 
 import { keyString } from "@etcd-ts/base";
+import { KeyCursor } from "./key-cursor.ts";
 import type { KeyIndex } from "./key-index.ts";
 import { LIVE } from "./key-slots.ts";
-import { TreeCursor } from "./tree-cursor.ts";
 import { slotOf } from "./tree-nodes.ts";
 
 /** All that can be read from an index, except values. */
 export function contentsOf(index: KeyIndex): unknown {
   const keys: unknown[] = [];
-  const cursor = new TreeCursor(index.tree);
+  const cursor = new KeyCursor(index.tree);
   cursor.seek(new Uint8Array(0), undefined, false);
   do {
     for (; cursor.entry < cursor.end; cursor.entry++)

@@ -38,7 +38,7 @@ export interface Segment {
 
 export interface HashParts {
   readonly segments: readonly Segment[];
-  /** By place of the directory: the index of its segment. */
+  /** Each place of the directory holds the index of its segment. */
   readonly directory: Int32Array<ArrayBuffer>;
   readonly depth: number;
   readonly overflow: ReadonlyMap<string, number>;
@@ -113,7 +113,7 @@ export class KeyHash {
     assert(isGone, "a key that is removed was there");
   }
 
-  /** For transfer to another thread. */
+  /** Returns the table's memory, for a transfer to another thread. */
   detach(): HashParts {
     const segments = [...new Set(this.directory)];
     const numbers = new Map(segments.map((segment, i) => [segment, i]));

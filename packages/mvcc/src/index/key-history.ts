@@ -161,7 +161,7 @@ export class KeyHistory {
     this.slots.setHistory(slot, 0);
   }
 
-  /** For transfer to another thread. */
+  /** Returns the histories' memory, for a transfer to another thread. */
   detach(): HistoryParts {
     return { arena: this.arena.detach(), long: this.long };
   }

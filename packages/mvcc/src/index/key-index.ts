@@ -14,6 +14,7 @@ import { assert } from "@etcd-ts/base";
 import { keyIn, parsed, parseKeyValue } from "../records/key-value.ts";
 import { Arena, type ArenaParts } from "./arena.ts";
 import { GenerationLog, type GenerationParts } from "./generation-log.ts";
+import { KeyCursor } from "./key-cursor.ts";
 import { type HashParts, KeyHash } from "./key-hash.ts";
 import { type HistoryParts, KeyHistory } from "./key-history.ts";
 import { KeyRecords } from "./key-records.ts";
@@ -21,7 +22,6 @@ import { COLD, KeySlots, LEASED, LIVE, RECENTLY_READ, type SlotsParts } from "./
 import { KeyTree, type TreeParts } from "./key-tree.ts";
 import { recordKey } from "./record-keys.ts";
 import { SLAB_SHIFT, type Slab, UNIT_MASK } from "./slab.ts";
-import { TreeCursor } from "./tree-cursor.ts";
 import { NODE_ENTRIES_LIMIT, slotOf } from "./tree-nodes.ts";
 
 /** The typical position in a record where its key ends. */
@@ -220,7 +220,7 @@ export class KeyIndex {
     return false;
   }
 
-  /** For transfer to another thread. Only for a new index that was just restored. */
+  /** Returns the memory for another thread. The index must be new, and just restored. */
   detach(): IndexParts {
     this.arena.reclaim(Number.POSITIVE_INFINITY);
     return {
@@ -335,7 +335,7 @@ export class KeyIndex {
     this.arena.invariants();
     assert(this.tree.count === this.slots.count, "every key in the tree has a slot of its own");
     this.hash.invariants(this.slots.count);
-    const cursor = new TreeCursor(this.tree);
+    const cursor = new KeyCursor(this.tree);
     cursor.seek(LOWEST_KEY, undefined, false);
     do {
       for (; cursor.entry < cursor.end; cursor.entry++) {

@@ -134,19 +134,20 @@ export class KeyRecords {
    */
   keepWithinBound(): void {
     const { arena, valueBytesMax } = this;
-    while (arena.hasMoreValuesThan(valueBytesMax)) this.makeCold(this.leastWanted());
+    while (arena.hasMoreValuesThan(valueBytesMax)) this.makeCold(this.nextToEvict());
     // The compiler would treat a field that is never written as a constant.
     if (this.hasCapacity === this.notesReads) this.notesReads = !this.hasCapacity;
   }
 
   /** The slot of the next value that was not read since the last round. */
-  private leastWanted(): number {
+  private nextToEvict(): number {
     const { arena, slots } = this;
     for (let chances = SECOND_CHANCES; ; ) {
       const reference = arena.nextValue();
       const slot = arena.owner(reference);
       if (!slots.isUsed(slot) || slots.record(slot) !== reference) continue;
-      if ((slots.flags(slot) & RECENTLY_READ) === 0 || chances-- === 0) return slot;
+      if ((slots.flags(slot) & RECENTLY_READ) === 0 || chances === 0) return slot;
+      chances--;
       slots.setFlags(slot, 0, RECENTLY_READ);
     }
   }

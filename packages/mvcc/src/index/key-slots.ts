@@ -138,7 +138,7 @@ export class KeySlots {
     (this.words[slot >> CHUNK_SHIFT] as Int32Array)[(slot & CHUNK_MASK) * WORDS + 6] = sub;
   }
 
-  /** For transfer to another thread. No slot may ever have been freed. */
+  /** Returns the memory for another thread. No slot may ever have been freed. */
   detach(): SlotsParts {
     assert(this.count === this.end, "slots are taken apart when all are in use");
     return { chunks: this.words.map(({ buffer }) => buffer as ArrayBuffer), end: this.end };

@@ -3,10 +3,10 @@ import { test } from "node:test";
 import { compareBytes, SeededRandom } from "@etcd-ts/base";
 import { keyFieldSize, writeKeyField } from "../records/key-value.ts";
 import { Arena } from "./arena.ts";
+import { KeyCursor } from "./key-cursor.ts";
 import { KeySlots, LIVE } from "./key-slots.ts";
 import { KeyTree } from "./key-tree.ts";
 import { recordKey } from "./record-keys.ts";
-import { TreeCursor } from "./tree-cursor.ts";
 import { slotOf } from "./tree-nodes.ts";
 
 class Keys {
@@ -78,7 +78,7 @@ class Keys {
   }
 
   walk(low: Uint8Array, high: Uint8Array | undefined, liveOnly: boolean): string[] {
-    const cursor = new TreeCursor(this.tree);
+    const cursor = new KeyCursor(this.tree);
     const found: string[] = [];
     cursor.seek(low, high, liveOnly);
     do {

@@ -194,7 +194,7 @@ export class KeyTree {
     this.count = entries.length;
   }
 
-  /** For transfer to another thread. */
+  /** Returns the tree's memory, for a transfer to another thread. */
   detach(): TreeParts {
     const { root, height, count, live, nodes } = this;
     const leaves = this.leaves.detach();

@@ -22,7 +22,7 @@ export class MergeSort {
     for (let i = 0; i < count; i++) this.items[i] = i;
     this.other = new Int32Array(count);
     this.compare = compare;
-    this.openKv(0);
+    this.beginMerge(0);
   }
 
   /** Runs one slice. Returns true when the items are sorted. */
@@ -33,7 +33,7 @@ export class MergeSort {
       if (this.low >= count) {
         [this.items, this.other] = [this.other, this.items];
         this.width *= 2;
-        this.openKv(0);
+        this.beginMerge(0);
         continue;
       }
       if (this.left <= 0) return false;
@@ -42,7 +42,7 @@ export class MergeSort {
     return true;
   }
 
-  private openKv(low: number): void {
+  private beginMerge(low: number): void {
     this.low = low;
     this.first = low;
     this.second = Math.min(low + this.width, this.items.length);
@@ -63,6 +63,6 @@ export class MergeSort {
         ? (this.items[this.first++] as number)
         : (this.items[this.second++] as number);
     }
-    if (this.out === end) this.openKv(end);
+    if (this.out === end) this.beginMerge(end);
   }
 }

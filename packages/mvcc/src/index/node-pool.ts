@@ -7,7 +7,7 @@
 
 /** Length of the prefix that all keys below the node share. Heads are the four bytes after it. */
 export const NODE_PREFIX = 1;
-/** In leaves: number of live keys. */
+/** In a leaf, this word holds the number of live keys. */
 export const NODE_LIVE = 2;
 export const NODE_HEADER = 4;
 

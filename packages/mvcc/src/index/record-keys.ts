@@ -53,7 +53,7 @@ export function compareRecordKey(bytes: Uint8Array, start: number, key: Uint8Arr
   return length - key.length;
 }
 
-/** In native code, since keys can be as long as a request and equal but for their ends. */
+/** Compares in native code: keys can be as long as a request, and differ only at their ends. */
 function compareLongKey(bytes: Uint8Array, start: number, key: Uint8Array, from: number): number {
   const at = keyStartAt(bytes, start);
   return compareBytes(bytes.subarray(at + from, at + keyLengthAt(bytes, start)), key.subarray(from));

@@ -15,7 +15,7 @@ export const RECORD_HEADER_BYTES = 8;
  * there could be long keys.
  */
 export const SLOT_BYTES_MAX = 512 * 1024;
-/** Length of a free slot. */
+/** A free slot has this value in place of its length. */
 export const FREE = -1;
 
 export interface Slab {

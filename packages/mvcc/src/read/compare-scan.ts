@@ -7,9 +7,9 @@
 import { assert, compareBytes } from "@etcd-ts/base";
 import { type Compare, CompareResult, CompareTarget } from "@etcd-ts/proto";
 import { MISS, type Miss } from "@etcd-ts/storage";
+import { KeyCursor } from "../index/key-cursor.ts";
 import { ResolvedChange } from "../index/key-index.ts";
 import { LIVE } from "../index/key-slots.ts";
-import { TreeCursor } from "../index/tree-cursor.ts";
 import { slotOf } from "../index/tree-nodes.ts";
 import { parsed, parseKeyValue, readLease } from "../records/key-value.ts";
 import type { StoreState } from "../state/store-state.ts";
@@ -17,7 +17,7 @@ import type { Progress } from "../state/store-types.ts";
 import { costOfBytes, newestKv, storedKv } from "./key-value-reader.ts";
 import { rangeHigh } from "./range-scan.ts";
 
-/** So many keys cost as much as one whose record is read, if only their revisions are compared. */
+/** Comparing only the revisions of this many keys costs as much as reading one record. */
 const KEYS_AT_ONE = 8;
 
 const change = new ResolvedChange();
@@ -32,7 +32,7 @@ export class CompareScan {
   private readonly revision: number;
   private readonly high: Uint8Array | undefined;
   private low: Uint8Array;
-  private cursor: TreeCursor | undefined;
+  private cursor: KeyCursor | undefined;
   private found = 0;
 
   constructor(state: StoreState, compare: Compare, revision: number) {
@@ -72,7 +72,7 @@ export class CompareScan {
   private runRange(): Progress {
     const { index } = this.state;
     const costOfKey = this.costOfKey();
-    this.cursor ??= new TreeCursor(index.tree);
+    this.cursor ??= new KeyCursor(index.tree);
     const { cursor } = this;
     cursor.seek(this.low, this.high, false);
     do {
@@ -96,7 +96,7 @@ export class CompareScan {
   }
 
   /** The next slice begins at the cursor's key. */
-  private pause({ words, slots, entry }: TreeCursor, progress: Progress): Progress {
+  private pause({ words, slots, entry }: KeyCursor, progress: Progress): Progress {
     this.low = new Uint8Array(this.state.index.records.key(slotOf(words[slots + entry] as number)));
     return progress;
   }

@@ -113,7 +113,8 @@ export class HashScan implements HashTask {
     const { slots, history } = index;
     const { superseded, compactRevision } = this;
     for (; compactRevision > 0 && this.slot < slots.end; this.slot++) {
-      if (this.left-- <= 0) return false;
+      if (this.left <= 0) return false;
+      this.left--;
       const { slot } = this;
       const count = slots.isUsed(slot) ? history.positionAfter(slot, compactRevision) : 0;
       const isVisible = count > 0 && index.resolve(slot, visibleAt, change);
@@ -123,7 +124,8 @@ export class HashScan implements HashTask {
         const { main, sub, tombstone } = history;
         if (tombstone || (isVisible && change.main === main && change.sub === sub)) continue;
         const packed = packRevision(main, sub);
-        if (superseded.push(packed) <= SUPERSEDED_MAX && !Number.isNaN(packed)) continue;
+        superseded.push(packed);
+        if (superseded.length <= SUPERSEDED_MAX && !Number.isNaN(packed)) continue;
         this.hashFile = undefined;
         return true;
       }

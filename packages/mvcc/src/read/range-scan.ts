@@ -11,8 +11,8 @@
  */
 
 import { type RangeRequest, SortOrder, SortTarget } from "@etcd-ts/proto";
+import { KeyCursor } from "../index/key-cursor.ts";
 import { ResolvedChange } from "../index/key-index.ts";
-import { TreeCursor } from "../index/tree-cursor.ts";
 import { NODE_ENTRIES_LIMIT, slotOf } from "../index/tree-nodes.ts";
 import { withoutValue } from "../records/key-value.ts";
 import type { StoreState } from "../state/store-state.ts";
@@ -55,7 +55,7 @@ export class RangeScan {
   private changes: SortedChanges | undefined;
   private phase: Phase = "count";
   private counting: CountScan | undefined;
-  private cursor: TreeCursor | undefined;
+  private cursor: KeyCursor | undefined;
   private low: Uint8Array;
   private fetched = 0;
 
@@ -220,7 +220,7 @@ export class RangeScan {
   }
 
   /** Adds the key-values of the live keys among the cursor's entries `[from, entry)`. */
-  private addNewestOf(cursor: TreeCursor, from: number): void {
+  private addNewestOf(cursor: KeyCursor, from: number): void {
     const { words, slots, entry } = cursor;
     let count = 0;
     for (let i = from; i < entry; i++) {
@@ -234,7 +234,7 @@ export class RangeScan {
    * Adds the key-values that an older revision sees among the cursor's entries. Most are the newest
    * of their keys.
    */
-  private addVisibleOf(cursor: TreeCursor, from: number): void {
+  private addVisibleOf(cursor: KeyCursor, from: number): void {
     const { words, slots, entry } = cursor;
     const { index } = this.state;
     let count = 0;
@@ -288,8 +288,8 @@ export class RangeScan {
     }
   }
 
-  private openCursor(liveOnly: boolean): TreeCursor {
-    this.cursor ??= new TreeCursor(this.state.index.tree);
+  private openCursor(liveOnly: boolean): KeyCursor {
+    this.cursor ??= new KeyCursor(this.state.index.tree);
     this.cursor.seek(this.low, this.high, liveOnly);
     return this.cursor;
   }

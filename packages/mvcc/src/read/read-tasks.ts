@@ -18,7 +18,7 @@ export function readError(state: StoreState, revision: number): StoreError | und
 
 export class RangeTask implements ReadTask, PinnedReader {
   outcome: TaskResult | undefined;
-  /** Fixed by the first slice. */
+  /** The first slice chooses the revision that the whole task reads. */
   revision = 0;
   private readonly state: StoreState;
   private readonly request: RangeRequest;

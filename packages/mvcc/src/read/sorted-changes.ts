@@ -15,7 +15,7 @@ import type { Progress } from "../state/store-types.ts";
 import { costOfBytes, FetchSize, storedKv } from "./key-value-reader.ts";
 
 const FIELDS = 5;
-/** By sort target: the field that it compares. */
+/** Maps each sort target to the field that it compares. */
 const SORT_FIELD: Readonly<Record<number, number>> = {
   [SortTarget.VERSION]: 4,
   [SortTarget.CREATE]: 3,
@@ -42,7 +42,7 @@ export class SortedChanges {
   private readonly descending: boolean;
   /** Which of the fields an order by a number compares. */
   private readonly field: number;
-  /** For each change: slot | main | sub | create | version. */
+  /** Each change takes five numbers: slot, main, sub, create revision and version. */
   private fields = new Float64Array(FIELDS * 64);
   /**
    * For an order by value: the key-values, in key order, and the indexes of those that wait for
@@ -98,11 +98,13 @@ export class SortedChanges {
     if (missing.length < this.missing.length) this.fetchSize.onFetched(this.kvBytes - bytesBefore);
     this.missing = missing;
     let left = budget;
-    while (this.kvs.length < this.kept && left-- > 0 && missing.length < this.fetchSize.kvs) {
+    while (this.kvs.length < this.kept && left > 0 && missing.length < this.fetchSize.kvs) {
+      left--;
       const at = this.kvs.length;
       this.kvs.push(undefined);
       this.values.push(undefined);
-      if (this.loadKv(at)) left -= costOfBytes((this.kvs[at] as Uint8Array).length);
+      const isLoaded = this.loadKv(at);
+      if (isLoaded) left -= costOfBytes((this.kvs[at] as Uint8Array).length);
       else missing.push(at);
     }
     if (missing.length > 0) return "miss";

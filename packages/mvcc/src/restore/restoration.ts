@@ -68,7 +68,7 @@ export class Restoration {
     return this.records.add;
   }
 
-  /** Call when all records are added. */
+  /** The caller must call this after it has added all records. */
   end(): void {
     this.state.index.arena.reclaim();
     this.records.end();

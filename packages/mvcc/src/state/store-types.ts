@@ -171,7 +171,7 @@ export interface StoreOptions {
 export interface QuiescentIndex {
   readonly index: KeyIndex;
   readonly revision: number;
-  /** −1 and 0 if there are none. */
+  /** The marks of compactions in the database, which are −1 and 0 if it has none. */
   readonly finishedMark: number;
   readonly scheduledMark: number;
 }
@@ -181,7 +181,7 @@ export type ResponseCheck = (responseBytes: number) => boolean;
 
 export interface KeyValueStore {
   readonly currentRevision: number;
-  /** −1 before any compaction. */
+  /** The compacted revision, or −1 before any compaction. */
   readonly compactRevision: number;
   /** The newest compaction whose removal has begun. All records above it still exist. */
   readonly removedRevision: number;

@@ -4,7 +4,7 @@
  */
 
 import { createRangeRequest, type DeleteRangeRequest } from "@etcd-ts/proto";
-import { TreeCursor } from "../index/tree-cursor.ts";
+import { KeyCursor } from "../index/key-cursor.ts";
 import type { KeyValueList } from "../read/key-value-list.ts";
 import { RangeScan, rangeHigh } from "../read/range-scan.ts";
 import { PREV_KVS_TAG } from "../read/responses.ts";
@@ -34,7 +34,7 @@ export class RangeDeletion {
   private isPreviousReady: boolean;
   private low: Uint8Array;
   private readonly high: Uint8Array | undefined;
-  private cursor: TreeCursor | undefined;
+  private cursor: KeyCursor | undefined;
 
   constructor(state: StoreState, writer: Writer, request: DeleteRangeRequest) {
     this.state = state;
@@ -86,7 +86,7 @@ export class RangeDeletion {
   private deleteSome(wanted: number): boolean {
     const { index } = this.state;
     const batch: number[] = [];
-    this.cursor ??= new TreeCursor(index.tree);
+    this.cursor ??= new KeyCursor(index.tree);
     const { cursor } = this;
     cursor.seek(this.low, this.high, true);
     do {

@@ -63,7 +63,7 @@ function collect(ops: readonly RequestOp[], totals: Totals): Writes {
  * number of keys takes logarithmic time.
  */
 class Coverage {
-  /** In order. */
+  /** The keys that are put, in ascending order. */
   private readonly keys: readonly string[];
   private readonly places = new Map<string, number>();
   /** Node 1 is the root, and the children of node i are 2i and 2i + 1. */

@@ -262,7 +262,7 @@ export class TxnTask implements WriteTask {
 export class ReadTxnTask implements ReadTask, PinnedReader {
   outcome: TaskResult | undefined;
   readBytes = 0;
-  /** Fixed by the first slice. */
+  /** The first slice chooses the revision that the whole task reads. */
   revision = 0;
   private readonly state: StoreState;
   private readonly request: TxnRequest;

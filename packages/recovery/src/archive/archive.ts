@@ -58,7 +58,7 @@ export interface Keys {
 /** The record `head`. */
 interface Head {
   readonly format: number;
-  /** Undefined until the first upload. */
+  /** The newest segment, or undefined until the first upload. */
   readonly segment?: { readonly timeline: string; readonly file: ArchiveFile };
 }
 
@@ -135,7 +135,7 @@ export class Archive {
     return await this.listCatalogs(await this.readHead());
   }
 
-  /** Like `catalogs`, but with the listing as the only evidence, unless `head` is given. */
+  /** Works like `catalogs`, but the listing is the only evidence, unless `head` is given. */
   async listCatalogs(head?: Head): Promise<Catalog[]> {
     const names = new Set((await this.store.directories()).filter((name) => TIMELINE.test(name)));
     if (head?.segment !== undefined) names.add(head.segment.timeline);

@@ -27,9 +27,9 @@ export interface Point {
   /** The index of the entry. */
   readonly last: number;
   readonly revision: number;
-  /** When the uploader had applied it, in Unix time. */
+  /** The Unix time at which the uploader had applied the entry. */
   readonly timeMs: number;
-  /** See `batch.ts`. */
+  /** The fingerprint of the log at the entry, as `batch.ts` defines it. */
   readonly fingerprint: string;
 }
 

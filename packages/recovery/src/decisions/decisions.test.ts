@@ -154,7 +154,7 @@ test("a consent is void once it is used, outgrown, old, or for other members", (
   ])
     assert.equal(decide(change), "wait", JSON.stringify(change));
   for (const member of [{ hasFiles: true }, { forcesNewCluster: true }])
-    assert.equal(decide({ member }), "refuse");
+    assert.equal(decide({ member }), "reject");
 });
 
 test("a member does not start empty beside traces of a backup", () => {
@@ -180,7 +180,7 @@ test("a running cluster takes an empty member only if that has never run in it",
   }
   assert.deepEqual(
     [decide("token"), decide("token", "m2"), decide("restored", "m2"), decide("token", "m1", "m2")],
-    [undefined, "bootstrap", "join", "refuse"],
+    [undefined, "bootstrap", "join", "reject"],
   );
 });
 

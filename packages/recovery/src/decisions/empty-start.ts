@@ -16,7 +16,7 @@ export const CONSENT_LIFETIME_MS = 3_600_000;
 export interface PeerReport {
   /** The URL that was asked. */
   readonly url: string;
-  /** Hexadecimal. */
+  /** The ID is in hexadecimal. */
   readonly clusterId: string;
   readonly members: readonly MemberRecord[];
 }
@@ -43,7 +43,7 @@ export type StartDecision =
   | { readonly kind: "restore"; readonly timeline: string; readonly consent: Consent }
   /** `command` is the subcommand of `etcdutl backup` with which an operator can end the wait. */
   | { readonly kind: "wait"; readonly reason: string; readonly command?: "init" | "restore-cluster" }
-  | { readonly kind: "refuse"; readonly reason: string };
+  | { readonly kind: "reject"; readonly reason: string };
 
 /** A running cluster decides. Returns undefined if no peer is known to be in one. */
 export function decideByPeers(member: EmptyMember, peers: readonly PeerReport[]): StartDecision | undefined {
@@ -57,11 +57,11 @@ export function decideByPeers(member: EmptyMember, peers: readonly PeerReport[])
     .filter((record) => record.peerUrls.some((url) => peerUrls.includes(url)));
   const published = records.find(isPublished);
   if (published)
-    return { kind: "refuse", reason: `member ${hex(published.id)} has already been bootstrapped` };
+    return { kind: "reject", reason: `member ${hex(published.id)} has already been bootstrapped` };
   const { clusterId, members } = running[0]!;
   if (records.length === 0)
     return {
-      kind: "refuse",
+      kind: "reject",
       reason: `the peers belong to the running cluster ${clusterId}, and this is no member of it`,
     };
   // A peer that lags can miss the publication. Upstream has that risk for a first start too.
@@ -77,7 +77,7 @@ export function decideByPeers(member: EmptyMember, peers: readonly PeerReport[])
   return { kind: "wait", reason };
 }
 
-/** For a member that has found no running cluster. */
+/** Decides the start of a member that has found no running cluster. */
 export function decideByLocation(
   member: EmptyMember,
   location: LocationEvidence,
@@ -99,12 +99,12 @@ export function decideByLocation(
   const backup = `--backup-url holds a backup up to ${pointText(begun.at(-1)!.head)}`;
   if (member.hasFiles)
     return {
-      kind: "refuse",
+      kind: "reject",
       reason: `${backup}, and the data directory has files but no WAL. Mount the WAL, or move them away`,
     };
   if (member.forcesNewCluster)
     return {
-      kind: "refuse",
+      kind: "reject",
       reason: `${backup}, and --force-new-cluster is set for a member without data. Remove that flag`,
     };
   const wait = (reason: string): StartDecision => ({

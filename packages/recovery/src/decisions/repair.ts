@@ -94,7 +94,8 @@ export interface PeerProvenance {
   /** An index at or after a newly proposed entry. Undefined if the cluster has committed none. */
   readonly newEntryIndex: number | undefined;
   /**
-   * The term in which each member had that entry; infinity if it lacks it. Silent ones are missing.
+   * The term in which each member had that entry; infinity if it lacks it. Members that did not
+   * respond are missing.
    */
   readonly terms: ReadonlyMap<bigint, number>;
   readonly hash: KeyValueHash | undefined;
@@ -103,9 +104,9 @@ export interface PeerProvenance {
 
 /** An operator's answers to "unknown". */
 export interface Overrides {
-  /** `--trust-source` */
+  /** The operator passed `--trust-source`. */
   readonly trustsSource: boolean;
-  /** `--accept-data-loss` */
+  /** The operator passed `--accept-data-loss`. */
   readonly acceptsDataLoss: boolean;
 }
 
@@ -166,25 +167,25 @@ export function decideRepair(
  */
 export function isWalComplete(member: MemberEvidence): Verdict {
   const { lastIndex, snapshotIndex, databaseIndex, archivedIndex, otherVoters } = member;
-  const doubt = (reason: string) =>
+  const mayBeTruncated = (reason: string) =>
     unknown(`the WAL ends at index ${lastIndex}, but may have had more: ${reason}`);
   if (databaseIndex !== undefined && databaseIndex > lastIndex)
     return no(
       `the database is at index ${databaseIndex}, so the end of the WAL is lost after index ${lastIndex}`,
     );
-  if (otherVoters === undefined) return doubt("it does not tell who the voters are");
+  if (otherVoters === undefined) return mayBeTruncated("it does not tell who the voters are");
   // The database lags behind the WAL, so it is no witness of the last acknowledgements and votes.
   if (otherVoters.length > 0)
-    return doubt("only the other voters can tell what this member has acknowledged");
+    return mayBeTruncated("only the other voters can tell what this member has acknowledged");
   if (archivedIndex === undefined)
-    return doubt("the backup, which would show that, is unreadable or has none of its entries");
+    return mayBeTruncated("the backup, which would show that, is unreadable or has none of its entries");
   if (archivedIndex > lastIndex)
     return no(
       `the backup is at index ${archivedIndex}, so the end of the WAL is lost after index ${lastIndex}`,
     );
-  if (member.hasBytesAfterEnd) return doubt("unreadable records follow");
+  if (member.hasBytesAfterEnd) return mayBeTruncated("unreadable records follow");
   if (databaseIndex === undefined || databaseIndex < snapshotIndex)
-    return doubt("the database, which would show that, is unreadable or outdated");
+    return mayBeTruncated("the database, which would show that, is unreadable or outdated");
   const backup = archivedIndex > 0 ? "nor has the backup" : "but no backup was compared";
   return yes(`this is the only voter, and its files have no trace of a later entry, ${backup}`);
 }
@@ -197,16 +198,18 @@ export function isWalComplete(member: MemberEvidence): Verdict {
 function isStateComplete(member: MemberEvidence, source: SourceEvidence, from: Provenance): Verdict {
   const local = isWalComplete(member);
   if (from.kind !== "peer" || local.value !== "unknown") return local;
-  const doubt = (reason: string) => unknown(`the member may have forgotten a write or a vote: ${reason}`);
+  const mayHaveForgotten = (reason: string) =>
+    unknown(`the member may have forgotten a write or a vote: ${reason}`);
   const unseen = source.members.filter(
     ({ id, isLearner }) => id !== member.id && !isLearner && (from.terms.get(id) ?? Infinity) > source.term,
   );
   if (unseen.length > 0) {
     const names = unseen.map(({ id, name }) => name || hex(id)).join(", ");
-    return doubt(`member ${names} has not confirmed a new entry in term ${source.term}`);
+    return mayHaveForgotten(`member ${names} has not confirmed a new entry in term ${source.term}`);
   }
-  if (from.newEntryIndex === undefined) return doubt("the other members have not committed a new entry");
-  if (source.index < from.newEntryIndex) return doubt("the source lags behind its cluster");
+  if (from.newEntryIndex === undefined)
+    return mayHaveForgotten("the other members have not committed a new entry");
+  if (source.index < from.newEntryIndex) return mayHaveForgotten("the source lags behind its cluster");
   return yes("all other voters are in the source's term, and have committed an entry without this member");
 }
 

@@ -99,7 +99,7 @@ export function inheritedIndex(clusterId: string, timeline: string, catalogs: re
   return step === undefined ? 0 : index;
 }
 
-/** For error messages. Each line begins with a line break. */
+/** Lists timelines for an error message. Each line begins with a line break. */
 function timelineLines(catalogs: readonly Begun[]): string {
   return catalogs
     .map(({ timeline, snapshots: [first], head }) => {

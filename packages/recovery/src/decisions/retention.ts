@@ -10,7 +10,7 @@ import { no, type Verdict, yes } from "./verdict.ts";
 export interface Expiry {
   /** The snapshot from which the oldest point that must stay is restored. */
   readonly base: ArchiveFile;
-  /** In the order of their removal. */
+  /** The files must be removed in this order. */
   readonly expired: readonly ArchiveFile[];
   /**
    * Files before the base that may have writes of another cluster. Only an operator removes them.

@@ -28,12 +28,12 @@ const LOG_BYTES_PER_SNAPSHOT_MIN = 64 * 1024 * 1024;
 export const BEYOND_THE_LOG = "beyond";
 
 export interface UploadEvidence {
-  /** Hexadecimal. */
+  /** The ID is in hexadecimal. */
   readonly clusterId: string;
   /** The value of `keys` in this member's files. */
   readonly keys: string;
   readonly catalogs: readonly Catalog[];
-  /** By timeline, the fingerprint of this member's log at the index of the head. */
+  /** Maps each timeline to the fingerprint of this member's log at the index of its head. */
   readonly fingerprints: ReadonlyMap<string, string>;
 }
 
@@ -105,7 +105,7 @@ export interface SnapshotNeed {
   readonly gapAfter?: ArchiveFile | undefined;
 }
 
-/** Undefined if no snapshot is due. */
+/** Returns why a snapshot is due, or undefined if none is. */
 export function decideSnapshot(evidence: SnapshotEvidence): SnapshotNeed | undefined {
   const { catalog, keys, knownToRequest, conflictIndex, nowMs, intervalMs } = evidence;
   const ancestors = ancestorsOf(catalog);

@@ -39,7 +39,7 @@ export interface KeyValueHash {
 export interface DataEvidence {
   readonly hasCorruptAlarm: boolean;
   readonly hasChecksums: boolean;
-  /** Undefined if it was not computed. */
+  /** The member's own hash, or undefined if it was not computed. */
   readonly hash: KeyValueHash | undefined;
   /** The hashes of those other members that have responded, at the same revision. */
   readonly otherHashes: readonly KeyValueHash[];

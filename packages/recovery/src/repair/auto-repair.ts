@@ -12,7 +12,7 @@ import { examineBackup, fetchBackup } from "./sources.ts";
 export interface AutoSources {
   /** Puts the leader's database at the source's path. Rejects if no leader sends one in time. */
   fetchFromLeader(): Promise<Provenance>;
-  /** Undefined without `--backup-url`. */
+  /** Opens the backup. It is undefined without `--backup-url`. */
   readonly openArchive: (() => Promise<Archive>) | undefined;
 }
 

@@ -69,7 +69,7 @@ const SOURCE_NAME = "tmp-repair";
 /** The repair is not possible with this source. Nothing has been changed. */
 export class RepairError extends Error {
   override readonly name = "RepairError";
-  /** The overrides with which it would be. */
+  /** These overrides would allow the repair. */
   readonly needs: readonly (keyof Overrides)[];
 
   constructor(message: string, needs: RepairError["needs"] = []) {
@@ -89,9 +89,9 @@ export class Repair {
   readonly disk: Disk;
   readonly directory: DataDirectory;
   readonly log: FoundLog;
-  /** A dry run can move it out of the data directory. */
+  /** The file that holds the source. A dry run can put it outside of the data directory. */
   sourcePath: string;
-  /** See `MemberEvidence`. A member without a backup has archived nothing. */
+  /** The last index of this log that the backup has: 0 without a backup, undefined if unknown. */
   archivedIndex: number | undefined = 0;
   private readonly wal: LockedWal;
   private readonly walOptions: WalOptions;
@@ -105,7 +105,13 @@ export class Repair {
   static open(disk: Disk, directory: DataDirectory, options: WalOptions = {}): Repair | undefined {
     if (!walExists(disk, directory.wal)) throw new RepairError(`there is no WAL in ${directory.wal}`);
     const lock = disk.exists(directory.database) ? disk.open(directory.database, "read") : undefined;
-    if (lock?.tryLock("flock-exclusive") === false) return void lock.close();
+    if (lock !== undefined) {
+      const isLocked = lock.tryLock("flock-exclusive");
+      if (!isLocked) {
+        lock.close();
+        return undefined;
+      }
+    }
     let wal: LockedWal | undefined;
     try {
       wal = new LockedWal(disk, directory.wal, "newest");

@@ -23,7 +23,7 @@ export interface ReadOptions extends ReplayHooks {
 }
 
 export interface RestoreOptions extends ReadOptions {
-  /** Default: the end of the timeline. */
+  /** The replay ends here, or by default at the end of the timeline. */
   readonly target?: Target | undefined;
   /** The name of the snapshot file to start from. Default: the newest one that is readable. */
   readonly fromSnapshot?: string | undefined;
@@ -118,12 +118,12 @@ export async function replayTo(
 }
 
 /** What one revision did to the keys with a prefix. */
-export interface Change {
+export interface RevisionSummary {
   readonly revision: number;
   readonly timeMs: number;
   /** The kind of request, such as `deleteRange`, `txn` or `leaseRevoke`. */
   readonly request: string;
-  /** Empty without authentication. */
+  /** The user who sent the request. The name is empty without authentication. */
   readonly user: string;
   readonly puts: number;
   readonly deletes: number;
@@ -133,7 +133,7 @@ export interface Change {
 export interface SearchOptions extends ReadOptions {
   readonly prefix: Uint8Array;
   readonly sinceMs: number;
-  onChange(change: Change): void;
+  onChange(change: RevisionSummary): void;
   /** Each changed key with the prefix, also some from before `sinceMs`. `key` is only borrowed. */
   onKey?(key: Uint8Array, revision: number, isDelete: boolean, index: number): void;
 }

@@ -170,7 +170,7 @@ export class Playback {
     return this.distanceToTarget(replica) <= 0;
   }
 
-  /** In entries or revisions. Infinity if the target is a time, which only batches have. */
+  /** Counts entries or revisions. Returns infinity for a time, which only batches have. */
   private distanceToTarget({ index, store }: Replica): number {
     const { by, value } = this.target;
     if (by === "timeMs") return Number.POSITIVE_INFINITY;

@@ -110,7 +110,7 @@ function logAdded(
   });
 }
 
-/** Big-endian. */
+/** Encodes a number as eight bytes, big-endian. */
 function uint64(value: number): Uint8Array {
   const bytes = Buffer.alloc(8);
   bytes.writeBigUInt64BE(BigInt(value));

@@ -10,7 +10,7 @@ export interface BackupSettings {
   readonly recipients: readonly string[];
   readonly intervalMs: number;
   readonly snapshotIntervalMs: number;
-  /** 0 keeps everything. */
+  /** Files expire after this time. With 0, they never do. */
   readonly retentionMs: number;
   readonly backlogBytesMax: number;
   readonly walDirectory: string;
@@ -25,7 +25,7 @@ export interface Source {
   rank(): Promise<number>;
   /** Applies all that is committed, and returns the applied index. Rejects without a quorum. */
   catchUp(): Promise<number>;
-  /** Hexadecimal. */
+  /** Returns the ID in hexadecimal. */
   clusterId(): Promise<string>;
   hasCorruptAlarm(): Promise<boolean>;
   /** Whether the database may be copied. Makes every member read its database. */

@@ -1,6 +1,6 @@
 /**
  * Keeps an archive up to date. Every member runs an uploader, and they coordinate only through the
- * archive: each uploads what is still missing when its turn comes. The leader's turn is after one
+ * archive: each uploads what is still missing when its slot comes. The leader's slot is after one
  * interval and the others' are later, in the order of their IDs. So followers take over if the
  * leader is upstream's, is gone, or cannot reach the storage. Two uploaders at once are harmless.
  *
@@ -51,11 +51,11 @@ const WARNING_INTERVAL_MS = 60_000;
 
 export interface UploaderHost {
   readonly log: Pick<Logger, "info" | "warn">;
-  /** Has the member's WAL. */
+  /** The disk that holds the member's WAL. */
   readonly disk: Disk;
-  /** Unique to this instance. */
+  /** A name that no other uploader has, by which this one recognizes its files. */
   readonly writer: string;
-  /** Unix time. */
+  /** Returns the Unix time. */
   nowMs(): number;
 }
 
@@ -68,7 +68,7 @@ export class Uploader {
   private readonly counters = new BackupStatus();
   /** The timeline of this member's history, and the last of its heads that the member's log has. */
   private current: { readonly timeline: string; readonly head: ArchiveFile } | undefined;
-  /** By the path of a head, the fingerprint that the WAL had there. Reading it is expensive. */
+  /** Caches the WAL's fingerprint at each head, by its path, because reading it is expensive. */
   private walFingerprints = new Map<string, string>();
   private conflictIndex = 0;
   private seenRequestMs: number | undefined;
@@ -127,15 +127,17 @@ export class Uploader {
     this.inspecting = this.maybeInspect(this.current!).catch((error) => {
       this.counters.hasFailedSnapshot = true;
       // A comparison makes all members read their databases, so it is not repeated early.
-      if (!this.counters.suspectsCorruption)
-        this.inspectIn(Math.min(2 ** this.failedInspections++, INSPECTION_INTERVALS / 10));
+      if (!this.counters.suspectsCorruption) {
+        this.inspectIn(Math.min(2 ** this.failedInspections, INSPECTION_INTERVALS / 10));
+        this.failedInspections++;
+      }
       this.onFailure(error);
     });
     await this.inspecting;
     this.inspecting = undefined;
   }
 
-  /** Uploads the backlog without waiting for this member's turn. */
+  /** Uploads the backlog without waiting for this member's slot. */
   async finish(): Promise<void> {
     while (this.uploading !== undefined) await this.uploading;
     await this.tick(true);
@@ -144,7 +146,7 @@ export class Uploader {
 
   // ---- the log ----------------------------------------------------------------------------------
 
-  /** Resolves with false after a failure. `isUrgent` does not wait for this member's turn. */
+  /** Resolves with false after a failure. `isUrgent` does not wait for this member's slot. */
   private async runUpload(isUrgent: boolean): Promise<boolean> {
     while (this.uploading !== undefined) await this.uploading;
     let hasFailed = false;
@@ -163,7 +165,7 @@ export class Uploader {
 
   private async uploadLog(isUrgent: boolean): Promise<void> {
     const { archive, backlog, settings, host } = this;
-    const isDue = (rank: number) => backlog.pendingSinceMs > 0 && (isUrgent || this.isTurnOf(rank));
+    const isDue = (rank: number) => backlog.pendingSinceMs > 0 && (isUrgent || this.hasSlotCome(rank));
     if (!isDue(0)) return;
     this.rank = await this.source.rank();
     if (!isDue(this.rank)) return;
@@ -179,7 +181,10 @@ export class Uploader {
       const continues = before !== undefined && first <= before.last + 1;
       // A leader that has restarted may lack entries that a follower still has.
       const mayDefer = !continues && !isUrgent && (this.rank > 0 || before !== undefined);
-      if (mayDefer && this.defer(this.rank > 0 ? 2 : 1)) return;
+      if (mayDefer) {
+        const isWaiting = this.defer(this.rank > 0 ? 2 : 1);
+        if (isWaiting) return;
+      }
       mustBeSegment(batches);
       const parent = before?.fingerprint ?? UNKNOWN;
       const info = { first, last, revision, timeMs, fingerprint, parent, clusterId, writer: host.writer };
@@ -206,9 +211,9 @@ export class Uploader {
    * The leader (rank 0) uploads after one interval, and followers after 4/3, 3/2, 8/5 … intervals.
    * With equal delays, all members would upload the same entries. With a fixed step for each rank,
    * the loss after a failure would grow with the cluster; these delays stay below two intervals.
-   * Under heavy load the turn comes by size, in the same order, before the backlog overflows.
+   * Under heavy load the slot comes by size, in the same order, before the backlog overflows.
    */
-  private isTurnOf(rank: number): boolean {
+  private hasSlotCome(rank: number): boolean {
     if (!this.uploadAfter.hasPassed) return false;
     if (rank === 0 && this.current === undefined) return true;
     const { pendingSinceMs, pendingSegments } = this.backlog;
@@ -230,10 +235,15 @@ export class Uploader {
       throw new Error("the backup is encrypted; set --backup-recipients, or use another --backup-url");
     if (decision.kind === "not-owner") {
       const { value, reason } = decision.verdict;
-      // A member that has caught up through a snapshot has nothing to add until its next entry.
-      if (value === "unknown" && tail?.head && tail.head.last >= backlog.lastIndex)
-        return void backlog.markArchived(tail.head.last);
-      if (value === "unknown" && this.defer(UNPROVEN_INTERVALS)) return undefined;
+      if (value === "unknown") {
+        // A member that has caught up through a snapshot has nothing to add until its next entry.
+        if (tail?.head && tail.head.last >= backlog.lastIndex) {
+          backlog.markArchived(tail.head.last);
+          return undefined;
+        }
+        const isWaiting = this.defer(UNPROVEN_INTERVALS);
+        if (isWaiting) return undefined;
+      }
       this.moveTo(undefined);
       throw new Error(
         `this member does NOT upload, because ${reason}. Use another --backup-url, or if this cluster replaces the backup's, run "etcdutl backup init ${settings.commandWords} --cluster-id ${clusterId}"`,
@@ -242,8 +252,8 @@ export class Uploader {
     const { timeline, head, snapshots, segments } = decision.catalog;
     if (head !== undefined && timeline !== current?.timeline)
       this.host.log.info(HERE, "continuing a backup timeline", { timeline });
-    const isOthers = head !== undefined && current !== undefined && head.last > current.head.last;
-    if (isOthers && head.keys !== archive.keys)
+    const isFromAnotherMember = head !== undefined && current !== undefined && head.last > current.head.last;
+    if (isFromAnotherMember && head.keys !== archive.keys)
       this.onFailure(
         `another member uploads ${isEncrypted(head) ? "for other recipients" : "without encryption"}; set the same --backup-recipients on every member`,
       );
@@ -273,8 +283,11 @@ export class Uploader {
     // The backlog may have overflowed since this member wrote or compared it.
     if (head.writer === host.writer || head.fingerprint === this.current?.head.fingerprint)
       return head.fingerprint;
-    // Only a quorum can tell a member that lags from a cluster that has gone back.
-    if (head.last > backlog.lastIndex && head.last > (await this.source.catchUp())) return BEYOND_THE_LOG;
+    if (head.last > backlog.lastIndex) {
+      // Only a quorum can tell a member that lags from a cluster that has gone back.
+      const caughtUpIndex = await this.source.catchUp();
+      if (head.last > caughtUpIndex) return BEYOND_THE_LOG;
+    }
     const inBacklog = backlog.fingerprintAt(head.last);
     if (inBacklog !== UNKNOWN) return inBacklog;
     const inWal = this.walFingerprints.get(head.path) ?? this.readFingerprint(head.last);
@@ -355,7 +368,8 @@ export class Uploader {
       if (need !== undefined) await this.uploadSnapshot(timeline, need.reason);
     } finally {
       // The snapshot may have failed for lack of space.
-      if (settings.retentionMs > 0) await this.removeExpired(catalog).catch((error) => this.onKept(error));
+      if (settings.retentionMs > 0)
+        await this.removeExpired(catalog).catch((error) => this.onExpiryFailure(error));
     }
     if (!isUploader) return;
     this.seenRequestMs = request?.timeMs;
@@ -393,20 +407,22 @@ export class Uploader {
     if (this.soundness?.value !== "yes") this.soundness = await source.isDataSound();
     const isDataSound = this.soundness;
     // A download is the most expensive evidence, so it is made only if it can decide.
-    const isOpen = isDataSound.value === "yes" && !this.counters.hasFailedVerification;
-    const isBaseIntact = isOpen ? await isIntact(archive, expiry.base) : unknown("the snapshot was not read");
+    const mayDecide = isDataSound.value === "yes" && !this.counters.hasFailedVerification;
+    const isBaseIntact = mayDecide
+      ? await isIntact(archive, expiry.base)
+      : unknown("the snapshot was not read");
     if (isBaseIntact.value === "no") await archive.recordDamage(timeline, isBaseIntact.reason);
     // A check or an alarm may have come during a long transfer.
     const check = await archive.lastCheck(timeline);
     this.counters.hasFailedVerification = check.failure !== undefined;
     await this.mustNotSuspectCorruption();
     const verdict = mayExpire({ check, isDataSound, isBaseIntact });
-    if (verdict.value !== "yes") return this.onKept(verdict.reason);
+    if (verdict.value !== "yes") return this.onExpiryFailure(verdict.reason);
     await archive.store.remove(expiry.expired.map(({ path }) => path));
     host.log.info(HERE, "removed expired backup files", { timeline, files: expiry.expired.length });
   }
 
-  private onKept(reason: unknown): void {
+  private onExpiryFailure(reason: unknown): void {
     this.host.log.warn(HERE, "could not remove expired backup files", { error: errorMessage(reason) });
   }
 

@@ -25,7 +25,7 @@ export class CommittedTree implements CommittedRoot {
   readonly root: NodeReference;
   readonly highWaterMark: number;
   readonly pages: TreePages;
-  /** By index in BUCKETS. Undefined: not searched yet. Null: the file has no such bucket. */
+  /** Follows BUCKETS. A bucket is undefined until it is searched, and null if the file lacks it. */
   private readonly buckets: (Bucket | null | undefined)[] = new Array(BUCKETS.length).fill(undefined);
 
   constructor(root: CommittedRoot, pages: TreePages) {
@@ -69,7 +69,7 @@ export class CommittedTree implements CommittedRoot {
 export class TreePages {
   readonly cache: PageCache;
   readonly fetches: PageFetches;
-  /** For look-ups, which end before another begins. */
+  /** All look-ups share this cursor, because each ends before another begins. */
   readonly lookup: TreeCursor;
   private readonly idle: TreeCursor[] = [];
 

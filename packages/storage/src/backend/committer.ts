@@ -348,7 +348,7 @@ function readUint64BigEndian(bytes: Uint8Array): number {
   return view.getUint32(0) * 2 ** 32 + view.getUint32(4);
 }
 
-/** If a commit wrote more, the rest must be fetched. */
+/** A report carries at most this many nodes. Readers must fetch the others. */
 const NODES_MAX = 64;
 
 /**

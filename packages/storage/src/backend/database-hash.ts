@@ -45,7 +45,8 @@ export class BackendHash implements HashJob {
   run(): boolean {
     const { windowsRead } = this.walk;
     while (this.walk.windowsRead === windowsRead) {
-      if (this.entered > 0 && this.walk.step()) this.addKeyValue();
+      const hasRecord = this.entered > 0 ? this.walk.step() : false;
+      if (hasRecord) this.addKeyValue();
       else if (this.entered === this.names.length) return true;
       else this.enterNext();
     }
@@ -126,8 +127,10 @@ export class RecordHash implements HashJob {
 
   private walkWindow(): boolean {
     const { windowsRead } = this.walk;
+    if (!this.exists) return true;
     while (this.walk.windowsRead === windowsRead) {
-      if (!this.exists || !this.walk.step()) return true;
+      const hasRecord = this.walk.step();
+      if (!hasRecord) return true;
       const { node, keyStart, keyEnd, valueEnd } = this.walk.cursor;
       const main = recordMain(node, keyStart);
       if (main > this.options.revision) return true;

@@ -44,7 +44,7 @@ const SPARE_BYTES_MAX = 5 * 1024 * 1024;
 
 /** The open database, as a defragmentation sees it. */
 export interface FragmentedDatabase {
-  /** For reading only. */
+  /** The defragmentation only reads this file. */
   readonly file: DiskFile;
   readonly pageBytes: number;
   readonly root: CommittedRoot;

@@ -29,7 +29,7 @@ export class Overlay {
     return this.open.bytes + (this.inFlight?.bytes ?? 0);
   }
 
-  /** Sends the open part into flight. */
+  /** Closes the open part and returns it, for a commit. */
   seal(): OverlayPart {
     assert(this.inFlight === undefined, "one batch is in flight at a time");
     const sealed = this.open;

@@ -17,7 +17,7 @@ const NODE_BYTES = 160;
 
 export class PageCache implements PageSource {
   bytes = 0;
-  /** Increased by each fetch. */
+  /** Each fetch increases the epoch. */
   epoch = 0;
   protectedFrom = Infinity;
   private readonly bytesMax: number;

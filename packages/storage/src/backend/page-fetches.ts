@@ -131,7 +131,7 @@ export class Readers {
     return this.counts.reduce((sum, count) => sum + count, 0);
   }
 
-  /** Infinity if there are no readers. */
+  /** The transaction of the oldest reader, or infinity if there are no readers. */
   get oldest(): number {
     return this.transactions[0] ?? Infinity;
   }

@@ -33,7 +33,7 @@ import { bucketIndex, StoreView } from "./store-view.ts";
 export interface BackendOptions {
   /** Size limit of the loop's page cache. */
   readonly cacheBytesMax: number;
-  /** From the backend that this one replaces, so that no fetch number is used twice. */
+  /** The backend that this one replaces passes these on, so that no number is used twice. */
   readonly fetchIds?: FetchIds;
   /** The member's ID, which each commit leaves in the file. */
   readonly writerId?: bigint;

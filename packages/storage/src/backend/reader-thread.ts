@@ -66,7 +66,7 @@ export class ReaderThread {
   /** The requests so far, while the first thread starts. */
   private unread: ReaderThreadRequest[] | undefined = [];
   private readonly path: string;
-  /** By file: a received database can have another page size than the one before. */
+  /** Each file has its own page size, because a received database can have another one. */
   private readonly pageBytes: Map<number, number>;
   private readonly listener: ReaderThreadListener;
   private readonly jobs = new PendingCalls();

@@ -17,7 +17,7 @@ export class RecordLoader {
   private readonly path: string;
   private readonly pageBytes: number;
   /** The cursor is at an element that is not in a chunk yet. */
-  private standing: boolean;
+  private hasRecord: boolean;
   private node: Uint8Array | undefined;
   private nodeAt = 0;
 
@@ -26,26 +26,28 @@ export class RecordLoader {
     this.path = file.file.path;
     this.pageBytes = file.pageBytes;
     this.walk = new TreeWalk(file, root);
-    this.standing = this.walk.enter(utf8Bytes("key"), from) && this.walk.step();
+    this.hasRecord = this.walk.enter(utf8Bytes("key"), from) && this.walk.step();
   }
 
-  /** Everything was read. */
+  /** Whether all records were read. */
   get isDone(): boolean {
-    return !this.standing;
+    return !this.hasRecord;
   }
 
   /** Size of the next leaf, which must fit into one chunk. */
   get nodeBytes(): number {
-    return this.standing ? this.walk.cursor.node.length : 0;
+    return this.hasRecord ? this.walk.cursor.node.length : 0;
   }
 
   /** Fills the chunk, which must have space for {@link nodeBytes}. */
   fill(chunk: RecordChunk): void {
     chunk.clear();
     this.node = undefined;
-    while (this.standing && !chunk.isFull && this.takeNode(chunk)) {
+    while (this.hasRecord && !chunk.isFull) {
+      const fits = this.takeNode(chunk);
+      if (!fits) return;
       this.addRecord(chunk);
-      this.standing = this.walk.step();
+      this.hasRecord = this.walk.step();
     }
   }
 

@@ -38,7 +38,7 @@ interface RunHead {
 }
 
 export class RecordMerge {
-  /** Newest first. */
+  /** The newest run comes first. */
   private readonly heads: RunHead[] = [];
   private readonly tree: CommittedTree;
   private readonly bucket: Bucket | null;

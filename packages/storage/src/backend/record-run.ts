@@ -15,7 +15,7 @@ const CAPACITY_KEPT = 32 * 1024;
 
 /** Memory of one record in a run. */
 export const RUN_BYTES_PER_RECORD = 20;
-/** In `lengths`: the operation deleted the record. */
+/** This value in `lengths` means that the operation deleted the record. */
 export const DELETED = 0xffffffff;
 
 export class RecordRun {

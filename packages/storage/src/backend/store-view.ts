@@ -68,7 +68,7 @@ export class StoreView implements BackendView {
     this.end = end;
   }
 
-  /** For the creator of the view. */
+  /** Only the creator of the view needs its layers. */
   get pinnedLayers(): readonly OverlayLayer[] {
     return this.layers;
   }

@@ -51,12 +51,12 @@ class Window implements PageSource {
   }
 
   /**
-   * Moves the window to the page `needed`, and to as many of those `ahead` as fit. `standing`, the
+   * Moves the window to the page `needed`, and to as many of those `ahead` as fit. `inUse`, the
    * node at the cursor, is not overwritten.
    */
-  read(needed: number, ahead: readonly number[], standing: Uint8Array): void {
+  read(needed: number, ahead: readonly number[], inUse: Uint8Array): void {
     const pages = ahead.includes(needed) ? ahead : [needed, ...ahead];
-    const free = this.buffers[0].buffer === standing.buffer ? 1 : 0;
+    const free = this.buffers[0].buffer === inUse.buffer ? 1 : 0;
     const bytes = this.file.targetBytes(pages);
     if (this.buffers[free].length < bytes) this.buffers[free] = new Uint8Array(Math.max(bytes, WINDOW_BYTES));
     this.leaves = new Map();
@@ -75,7 +75,7 @@ class Window implements PageSource {
 }
 
 export class TreeWalk {
-  /** At an element after `step` has returned true. */
+  /** The cursor is at an element after `step` has returned true. */
   readonly cursor: TreeCursor;
   /** Number of windows read so far. Work in slices stops when it changes. */
   windowsRead = 0;

@@ -27,7 +27,7 @@ const HEAP_BYTES = 256 * 1024;
 export class BulkWriter {
   private readonly file: DiskFile;
   private readonly store: PageStore;
-  /** By level of the bucket's tree, leaves first: elements that are not in a node yet. */
+  /** Each level of the tree, leaves first, collects the elements that are not in a node yet. */
   private readonly levels: ElementList[] = [];
   private readonly buckets = new ElementList();
   private name: Uint8Array | undefined;

@@ -27,7 +27,7 @@ const SLICE_BRANCHES = 128;
 export class CopyCheck {
   private readonly file: DiskFile;
   private readonly meta: Meta;
-  /** By first page of a node: the checksum in its parent. */
+  /** Maps the first page of a node to the checksum in its parent. */
   private readonly checksums: Uint32Array;
   /** Branches that are not read yet, with the number of levels below them. */
   private readonly unread: { readonly branch: NodeReference; readonly height: number }[] = [];

@@ -36,15 +36,15 @@ export class ElementList {
   /** Something was removed since the list was empty, so the node may be too small now. */
   shrunk = false;
   readonly sources: Uint8Array[] = [];
-  /** Columns. Valid below `count`. */
+  /** Each of the following arrays is a column, and is valid below `count`. */
   source = new Uint32Array(64);
   offset = new Uint32Array(64);
   keyBytes = new Uint32Array(64);
   valueBytes = new Uint32Array(64);
   flags = new Uint32Array(64);
-  /** In branches: the page of the child. */
+  /** In a branch, this column holds the page of the child. */
   child = new Float64Array(64);
-  /** Of a child or a bucket. */
+  /** This column holds the checksum of a child or of a bucket's root. */
   checksum = new Uint32Array(64);
   /**
    * Holds copies of keys that must outlive their source. It is itself a source, with this number.

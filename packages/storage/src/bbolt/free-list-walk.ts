@@ -38,7 +38,7 @@ export class FreeListWalk {
   /** Pages still to visit on this level, and pages of the next level. */
   private frontier: PageBits;
   private below: PageBits;
-  /** By page: the checksum in its parent. Undefined if the file has none. */
+  /** Maps a page to the checksum in its parent. It is undefined if the file has no checksums. */
   private readonly checksums: Uint32Array | undefined;
   private position = 0;
   private readonly buffer: Uint8Array;
@@ -74,7 +74,7 @@ export class FreeListWalk {
     return false;
   }
 
-  /** After the walk: visits the runs of pages that no tree uses. */
+  /** Visits the runs of pages that no tree uses. The walk must have ended. */
   forEachFree(visit: (page: number, pages: number) => void): void {
     const end = this.meta.highWaterMark;
     for (let page = this.reached.nextAbsent(0); page < end; ) {

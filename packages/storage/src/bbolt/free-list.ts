@@ -26,7 +26,7 @@ export class FreeList {
   /** Number of pages that were freed and cannot be reused yet. */
   pendingCount = 0;
   private readonly free = new FreeMap();
-  /** Ascending by transaction. */
+  /** The pages of the oldest transaction come first. */
   private readonly pending: PendingPages[] = [];
 
   get freeCount(): number {

@@ -40,7 +40,8 @@ export class PageBits {
     if (word >= words.length) return -1;
     let bits = (words[word]! ^ skipped) & (-1 << (from & 31));
     while (bits === 0) {
-      if (++word === words.length) return -1;
+      word++;
+      if (word === words.length) return -1;
       bits = words[word]! ^ skipped;
     }
     return word * 32 + 31 - Math.clz32(bits & -bits);

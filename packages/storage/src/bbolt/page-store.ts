@@ -52,7 +52,7 @@ export class PageStore implements Tree {
   readonly freeList = new FreeList();
   readonly pageBytes: number;
   readonly file: DiskFile;
-  /** Of the opened file, which has checksums for as long as it is open, or not at all. */
+  /** The root at the opening. A file has checksums for as long as it is open, or not at all. */
   readonly root: NodeReference;
   /** The transaction that is being written. */
   transaction = 0;
@@ -108,7 +108,8 @@ export class PageStore implements Tree {
     if (hasChecksums(this)) mustHaveChecksum(node, checksum);
     const pages = 1 + pageOverflow(node);
     this.cache.drop(page);
-    if (this.written.delete(page)) {
+    const isUncommitted = this.written.delete(page);
+    if (isUncommitted) {
       this.staged.delete(page);
       this.freeList.giveBack(page, pages);
     } else this.releasePages(page, pages);
@@ -314,7 +315,7 @@ export function damaged(file: DiskFile, page: number, pageBytes: number, fault: 
 class NodeCache {
   bytes = 0;
   private readonly bytesMax: number;
-  /** In order of use. */
+  /** The least recently used node comes first. */
   private readonly nodes = new Map<number, Uint8Array>();
 
   constructor(bytesMax: number) {

@@ -42,7 +42,7 @@ import { readNode } from "./page-store.ts";
 export interface LostRange {
   readonly bucket: string;
   readonly lo: Uint8Array;
-  /** Undefined: to the end. */
+  /** Without this key, the range reaches to the end of the bucket. */
   readonly hi: Uint8Array | undefined;
 }
 
@@ -89,7 +89,7 @@ export class Salvage {
     );
   }
 
-  /** After {@link readTree}: visits the records of all other intact leaves, of whatever bucket. */
+  /** Visits the records of all other intact leaves, of any bucket. Run {@link readTree} first. */
   readUnlinked(visit: VisitSalvaged): void {
     const header = new Uint8Array(8);
     for (let page = 2; page < this.tree.highWaterMark; page++) {

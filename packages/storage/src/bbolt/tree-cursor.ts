@@ -87,7 +87,7 @@ export class TreeCursor {
   valueEnd = 0;
   /** Flags of the element: ELEMENT_BUCKET or 0. */
   flags = 0;
-  /** After MISSED: the page that is not in memory. */
+  /** After a step has returned MISSED, this is the page that is not in memory. */
   missing = -1;
 
   private readonly pages: PageSource;

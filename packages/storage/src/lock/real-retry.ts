@@ -9,7 +9,8 @@ export function retryFor(totalMs: number): RetryPolicy {
   const nothing = new Int32Array(new SharedArrayBuffer(4));
   let left = Math.ceil(totalMs / PAUSE_MS);
   return () => {
-    if (left-- <= 0) return false;
+    if (left <= 0) return false;
+    left--;
     Atomics.wait(nothing, 0, 0, PAUSE_MS);
     return true;
   };

@@ -34,7 +34,7 @@ export class Snapshotter {
     this.path = path;
   }
 
-  /** Durable when it returns. */
+  /** The file is durable when this returns. */
   save(snapshot: Snapshot): void {
     const name = snapName(snapshot.metadata.term, snapshot.metadata.index);
     const temporary = `${this.path}/tmp-${name}`;
@@ -72,7 +72,7 @@ export class Snapshotter {
     return this.disk.exists(path) ? decodeSnapFile(path, this.read(path)) : undefined;
   }
 
-  /** Newest first. */
+  /** Lists the snapshot files, newest first. */
   list(): SnapName[] {
     return snapsAmong(this.disk.list(this.path));
   }

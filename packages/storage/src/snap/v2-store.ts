@@ -42,7 +42,7 @@ interface Node {
 }
 
 const NEVER = "0001-01-01T00:00:00Z";
-/** Permanent. */
+/** This number is part of the file format. */
 const STORE_VERSION = 2;
 
 export function encodeV2Store(membership: V2Membership): Uint8Array {

@@ -33,7 +33,7 @@ const TEMPORARY = /^[0-9]+\.tmp$/;
 /** Every start looks this far for bytes after the end. The rest of a segment takes too long. */
 const SCAN_BYTES = 1024 * 1024;
 
-/** Both steps of {@link LockedWal} at once. */
+/** Takes both steps of {@link LockedWal} at once. */
 export function openWal(
   disk: Disk,
   directory: string,

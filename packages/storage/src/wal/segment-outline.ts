@@ -15,9 +15,9 @@ import { decodeWalSnapshot, type WalSnapshot } from "./walpb.ts";
 
 /** The constructor and the methods throw if the segment looks torn or damaged. */
 export class SegmentOutline {
-  /** By the offsets of their records, in order. */
+  /** Maps the offset of each snapshot record to its content, in order. */
   readonly snapshots = new Map<number, WalSnapshot>();
-  /** Of the last hard state. Undefined if there is none. */
+  /** The commit index of the last hard state, or undefined if there is none. */
   readonly commit: number | undefined;
   private readonly reader: SegmentReader;
   private readonly entryOffsets: number[] = [];

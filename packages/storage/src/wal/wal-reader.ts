@@ -43,7 +43,7 @@ export const LOG_START: WalPosition = { index: 0, term: 0 };
 export interface WalContents {
   readonly metadata: WalMetadata;
   readonly hardState: HardState;
-  /** From the index after the position on, without a gap. */
+  /** The entries begin at the index after the position, and have no gap. */
   readonly entries: Entry[];
   /**
    * From the snapshot record at the position. Undefined in logs of 3.4, and at the start of a log.
@@ -108,7 +108,7 @@ export function lastRunOf(segments: readonly SegmentName[]): SegmentName[] {
   return segments.slice(Math.max(0, first));
 }
 
-/** For tools: takes no lock, changes nothing, and stops silently at a torn end. */
+/** Reads a log for a tool. It takes no lock, changes nothing, and stops silently at a torn end. */
 export function readWal(disk: Disk, directory: string, position: WalPosition): WalContents {
   const segments = segmentsFrom(disk, directory, position);
   const log = new WalReader(directory, position);
@@ -262,7 +262,7 @@ export class WalReader {
   private stateRecord: Uint8Array | undefined;
   private hardState = EMPTY_HARD_STATE;
   private lastIndex = 0;
-  /** Of the last entry that was written at the index of the position. */
+  /** The term of the last entry that was written at the index of the position. */
   private termAtPosition: number | undefined;
   private snapshot: WalSnapshot | undefined;
   private end: LoadedSegment | undefined;

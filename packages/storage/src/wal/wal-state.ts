@@ -20,7 +20,7 @@ export interface WalOptions {
   readonly fillChunkBytes?: number;
   /** How many segments are kept when older ones are no longer needed. 0: all. */
   readonly segmentsMax?: number;
-  /** False with `--unsafe-no-fsync`. */
+  /** Whether writes are synced, which `--unsafe-no-fsync` turns off. */
   readonly syncs?: boolean;
 }
 

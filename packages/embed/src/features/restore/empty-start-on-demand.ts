@@ -50,7 +50,7 @@ export async function prepareEmptyStart(context: LoadContext): Promise<"bootstra
   try {
     for (let warned: { reason: string; atMs: number } | undefined; ; ) {
       const decision = await start.attempt();
-      if (decision.kind === "refuse") throw new Error(decision.reason);
+      if (decision.kind === "reject") throw new Error(decision.reason);
       if (decision.kind !== "wait") return decision.kind === "restore" ? "has-data" : decision.kind;
       const { reason, command } = decision;
       // Peers can have begun the backup since they were asked, so the first attempt is repeated.

@@ -12,7 +12,7 @@ import { slotOf } from "./tree-nodes.ts";
 
 const NO_WORDS = new Int32Array(0);
 
-export class TreeCursor {
+export class KeyCursor {
   words: Int32Array = NO_WORDS;
   /** Where the slots of this leaf begin in `words`. */
   slots = 0;
