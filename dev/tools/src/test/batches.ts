@@ -3,9 +3,10 @@
  * optimizing them costs more than the tests of most files.
  */
 import { readFileSync } from "node:fs";
+import { COSTLY_TESTS } from "./tiers.ts";
 
 /** Larger batches would leave cores idle at the end of a run. */
-const BATCH_FILES_MAX = 10;
+const BATCH_FILES_MAX = 30;
 
 /** A file whose text matches would affect the other files of its process. */
 const NEEDS_OWN_PROCESS = [
@@ -25,7 +26,10 @@ export function batchesOf(files: readonly string[]): string[][] {
   for (const file of files) {
     const text = readFileSync(file, "utf8");
     const directory = /^.*\/(packages|dev)\/[^/]+\/src\//.exec(file)?.[0];
-    const key = NEEDS_OWN_PROCESS.some((pattern) => pattern.test(text)) ? file : (directory ?? file);
+    // Each entry of the costly tests gets its own batch, so that the cores can share them.
+    const cost = COSTLY_TESTS.findIndex((part) => file.includes(part));
+    const isAlone = directory === undefined || NEEDS_OWN_PROCESS.some((pattern) => pattern.test(text));
+    const key = isAlone ? file : `${directory} ${cost}`;
     groups.set(key, [...(groups.get(key) ?? []), file]);
   }
   return [...groups.values()].flatMap((group) => {

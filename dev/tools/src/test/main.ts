@@ -1,12 +1,15 @@
 /**
- * `npm test -- [WORD...]` runs the unit and integration tests, which need only Node.
+ * `npm test -- [WORD...]` runs the unit and integration tests, which need only Node. Without words,
+ * it leaves out the costly ones (`tiers.ts`).
  * `npm run e2e -- [WORD...]` runs the end-to-end tests, which start real processes.
  * Words select the files whose path contains one of them.
  *
  *     --name PATTERN         only the tests whose name matches the regular expression
- *     --times                the CPU time of every process, and of each test above a second
+ *     --times                the times of all processes and files, not only of the costliest
  *     --watch                run again whenever a source file is saved
- *     --long                 all seeds, crash images and planted bugs instead of a sample
+ *     --all                  also the costly tests
+ *     --sample, --rest       only the end-to-end tests of `.ci/run`; only the others
+ *     --long                 like --all, with all seeds, crash images and planted bugs
  *     --jobs N               concurrent processes (default: the number of cores, at most 8)
  *     --timeout SECONDS      kill a file that reports nothing for this long (default: 600)
  *     --allow-skips PATTERN  fail on every skip whose reason does not match
@@ -22,6 +25,7 @@ import { ROOT } from "@etcd-ts/harness";
 import { build, sources } from "../build/bundle.ts";
 import { fail, log, positiveNumber, readFlags } from "../command.ts";
 import { chooseFiles, runFiles } from "./runner.ts";
+import { COSTLY_TESTS, END_TO_END_SAMPLE } from "./tiers.ts";
 
 /** These files start first, so that no core is idle while one of them finishes. */
 const SLOW = /\/sim\/|fuzz|golden|guides|wear|chaos/;
@@ -42,6 +46,9 @@ const { values, positionals: words } = readFlags({
     name: { type: "string" },
     times: { type: "boolean", default: false },
     watch: { type: "boolean" },
+    all: { type: "boolean" },
+    sample: { type: "boolean" },
+    rest: { type: "boolean" },
     long: { type: "boolean" },
     jobs: { type: "string", default: String(Math.min(availableParallelism(), 8)) },
     timeout: { type: "string", default: "600" },
@@ -57,21 +64,34 @@ const options = {
 };
 const needsRunner = args.find((word) => /^--(jobs|timeout|allow-skips)\b/.test(word));
 if (needsRunner && nodeOptions.length > 0) fail(`${needsRunner} cannot be combined with ${nodeOptions[0]}`);
+if ((values.sample || values.rest) && !values.e2e) fail("--sample and --rest select end-to-end tests");
 if (values.long) process.env.ETCD_TS_LONG = "1";
 
 const paths = ["packages", "dev", "tests"].flatMap((name) => sources(join(ROOT, name), /\.tsx?$/));
 const tests = paths
   .map((path) => relative(ROOT, path))
   .filter((path) => path.endsWith(".test.ts") && path.startsWith("tests/e2e/") === (values.e2e ?? false));
-const unmatched = words.filter((word) => chooseFiles(tests, [word]) === undefined);
-const files = (chooseFiles(tests, words) ?? fail(`no test file matches: ${unmatched.join(" ")}`)).toSorted(
-  (a, b) => Number(SLOW.test(b)) - Number(SLOW.test(a)),
-);
+const costly = values.e2e ? [] : filesMatching(COSTLY_TESTS);
+const sample = values.e2e ? filesMatching(END_TO_END_SAMPLE) : [];
+const files = filesMatching(words)
+  .filter(isInTier)
+  .toSorted((a, b) => Number(SLOW.test(b)) - Number(SLOW.test(a)));
 
 process.chdir(ROOT);
 if (values.watch) await runOnEachChange();
 const passed = await runOnce();
 process.stdout.write("", () => process.exit(passed ? 0 : 1));
+
+function filesMatching(parts: readonly string[]): readonly string[] {
+  const unmatched = parts.filter((part) => chooseFiles(tests, [part]) === undefined);
+  return chooseFiles(tests, parts) ?? fail(`no test file matches: ${unmatched.join(" ")}`);
+}
+
+function isInTier(path: string): boolean {
+  if (values.sample) return sample.includes(path);
+  if (values.rest) return !sample.includes(path);
+  return words.length > 0 || values.all || values.long || !costly.includes(path);
+}
 
 async function runOnce(): Promise<boolean> {
   // Unit tests run from source. Only those in tests/ use the programs and the library's bundle.

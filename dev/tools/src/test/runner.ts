@@ -71,6 +71,7 @@ export async function runFiles(files: readonly string[], options: RunOptions): P
   };
   await Promise.all(Array.from({ length: options.jobs }, work));
   if (options.showsTimes || finished.length > COSTLIEST_SHOWN) printTimes(finished, cpuLog, options);
+  if (options.showsTimes) print(report.fileTimes());
   rmSync(directory, { recursive: true });
   print(report.summary());
   if (options.namePattern === undefined || report.passed + report.failed > 0) return report.failed === 0;
@@ -187,6 +188,7 @@ class Report {
   passed = 0;
   private readonly skipped: string[] = [];
   private readonly output = new Map<string, string>();
+  private readonly millisecondsByFile = new Map<string, number>();
   private readonly allowedSkips: RegExp | undefined;
 
   constructor(allowedSkips: RegExp | undefined) {
@@ -209,12 +211,20 @@ class Report {
     }
   }
 
+  /** The elapsed time of each file's tests, without the start of its process. */
+  fileTimes(): string {
+    const rows = [...this.millisecondsByFile].sort((a, b) => b[1] - a[1]);
+    return rows.map(([file, ms]) => `${(ms / 1000).toFixed(1).padStart(16)}  ${relative(".", file)}\n`).join("");
+  }
+
   summary(): string {
     const { passed, failed, skipped } = this;
     return `${skipped.join("")}${passed} passed, ${failed} failed${skipped.length > 0 ? `, ${skipped.length} skipped` : ""}\n`;
   }
 
   private onPass(data: Result<"test:pass">): string {
+    const { file = ".", nesting, details } = data;
+    if (nesting === 0) this.millisecondsByFile.set(file, (this.millisecondsByFile.get(file) ?? 0) + details.duration_ms);
     const reason = data.skip ?? data.todo;
     if (reason === FILTERED_OUT) return "";
     if (reason === undefined) {
