@@ -3,7 +3,9 @@
 import { formatMilliseconds, shellWord } from "@etcd-ts/base";
 import type { Member } from "@etcd-ts/proto";
 import type { Metrics } from "./metrics.ts";
-import type { EndpointObservation, Observation, Sample } from "./observe.ts";
+import type { EndpointObservation, Observation } from "./observe.ts";
+import { type MemberReport, stateOf } from "./sample.ts";
+import { type Condition, conditionOf, isWorking, lacksEntries, quorumOf } from "./survey.ts";
 import { about, type Text, t, verbatim } from "./text.ts";
 
 /** In milliseconds. The first three are those of upstream's alerting rules. */
@@ -39,16 +41,14 @@ export interface MemberView {
 
 /** A member that has responded to both samples. */
 export interface LiveMember extends MemberView, Pick<EndpointObservation, "endpoint" | "probes"> {
-  readonly before: State;
-  readonly now: State;
+  readonly before: MemberReport;
+  readonly now: MemberReport;
   /** The increase of the metrics between the samples. */
   readonly recent: Metrics | undefined;
   readonly intervalMs: number;
   /** `etcdctl` with this member as its endpoint. */
   readonly etcdctl: `etcdctl ${string}`;
 }
-
-type State = ReturnType<typeof stateOf>;
 
 export class ClusterView {
   readonly observation: Observation;
@@ -80,16 +80,27 @@ export class ClusterView {
     const known = this.live.flatMap(({ id, now }) => [id, ...peersOf(now, "known")]);
     this.members = [...new Set(listed.length > 0 ? listed : known)].map((id) => this.member(id)).sort(byName);
     this.voters = this.members.filter(({ id, record }) => !(record ?? this.find(id)?.now)?.isLearner);
-    this.quorum = Math.floor(this.voters.length / 2) + 1;
+    this.quorum = quorumOf(this.voters.length);
     this.leader = this.live.find(({ now }) => now.isLeader);
   }
 
   /** How many more voters can fail. -1 if the quorum is lost. */
   get failuresTolerated(): number {
     const hasLeader = this.live.some(({ now }) => now.hasLeader);
-    const spare =
-      this.voters.filter((it) => this.find(it.id)?.now.hasLeader ?? !this.isDown(it)).length - this.quorum;
-    return hasLeader ? Math.max(spare, -1) : -1;
+    const working = this.voters.filter((voter) => {
+      const live = this.find(voter.id);
+      return live ? isWorking(this.conditionOf(live)) : !this.isDown(voter);
+    });
+    return hasLeader ? Math.max(working.length - this.quorum, -1) : -1;
+  }
+
+  /** Only work that the member already had at the first sample can show a stall. */
+  private conditionOf({ id, before, now, intervalMs }: LiveMember): Condition {
+    const { leader } = this;
+    const isBehind = (own: MemberReport, leaders: MemberReport | undefined) =>
+      own.appliedIndex < (leaders?.committedIndex ?? 0) || lacksEntries(leaders?.metrics, id);
+    const first = conditionOf(before, isBehind(before, leader?.before), {}, 0);
+    return conditionOf(now, isBehind(now, leader?.now), { ...first, report: before }, intervalMs).condition;
   }
 
   member(id: string): MemberView {
@@ -136,7 +147,7 @@ export function namesOf(members: readonly MemberView[]): Text {
   return t(names.join(", "), names.join("、"));
 }
 
-export function peersOf({ metrics }: State, kind: "known" | "active"): string[] {
+export function peersOf({ metrics }: MemberReport, kind: "known" | "active"): string[] {
   const series = metrics?.series(`etcd_network_${kind}_peers`) ?? [];
   return series.filter(({ value }) => value > 0).map(({ labels }) => labels.Remote!);
 }
@@ -144,38 +155,4 @@ export function peersOf({ metrics }: State, kind: "known" | "active"): string[] 
 /** With two significant digits. */
 export function duration(ms: number): string {
   return formatMilliseconds(Number(ms.toPrecision(2)));
-}
-
-/** What a member reports in its status, or else in its metrics. The sample needs one of them. */
-export function stateOf({ status, metrics, atMs }: Sample) {
-  const metric = (name: string) => metrics?.get(`etcd_${name}`) ?? 0;
-  const alarms =
-    status?.errors.map(
-      (text) =>
-        /alarm:(\w+)/.exec(text) && {
-          type: /alarm:(\w+)/.exec(text)![1],
-          id: BigInt(/memberID:(\d+)/.exec(text)?.[1] ?? 0).toString(16),
-        },
-    ) ??
-    metrics!
-      .series("etcd_debugging_server_alarms")
-      .map(({ labels, value }) => value > 0 && { type: labels.alarm_type, id: labels.server_id! });
-  return {
-    status,
-    metrics,
-    metric,
-    alarms: alarms.flatMap((alarm) => alarm || []),
-    version: status?.version ?? metrics?.series("etcd_server_version")[0]?.labels.server_version ?? "",
-    hasLeader: status ? status.leader !== 0n : metric("server_has_leader") > 0,
-    isLeader: status ? status.leader === status.header?.memberId : metric("server_is_leader") > 0,
-    isLearner: status?.isLearner ?? metric("server_is_learner") > 0,
-    committedIndex: status?.raftIndex ?? metric("server_proposals_committed_total"),
-    appliedIndex: status?.raftAppliedIndex ?? metric("server_proposals_applied_total"),
-    revision: status?.header?.revision ?? metric("debugging_mvcc_current_revision"),
-    sizeBytes: status?.dbSize ?? metric("mvcc_db_total_size_in_bytes"),
-    inUseBytes: status?.dbSizeInUse ?? metric("mvcc_db_total_size_in_use_in_bytes"),
-    /** 0 if unknown, and negative if there is no quota. */
-    quotaBytes: metric("server_quota_backend_bytes") || (status?.dbSizeQuota ?? 0),
-    uptimeMs: Math.max(atMs - 1000 * (metrics?.get("process_start_time_seconds") ?? 0), 0),
-  };
 }

@@ -85,6 +85,27 @@ test("a backup is behind if its only member is cut off", () => {
   assert.match(findings({ endpoints }), /backup-lag/);
 });
 
+test("a stalled member does not count for the failures that the cluster tolerates", () => {
+  const endpoint = (id: string, appliedBefore: number, appliedAfter: number) => {
+    const common = `etcd_server_has_leader 1\netcd_server_is_leader ${Number(id === "1")}\netcd_server_proposals_committed_total 9`;
+    const sample = (applied: number, atMs: number) => ({
+      id,
+      atMs,
+      metrics: Metrics.parse(`${common}\netcd_server_proposals_applied_total ${applied}`),
+    });
+    return {
+      endpoint: id,
+      before: sample(appliedBefore, NOW_MS - 5000),
+      after: sample(appliedAfter, NOW_MS),
+      probes: [],
+    };
+  };
+  const tolerated = (applied: number) =>
+    reportOf({ endpoints: [endpoint("1", 9, 9), endpoint("2", 9, 9), endpoint("3", 5, applied)] })
+      .failuresTolerated;
+  assert.deepEqual([tolerated(5), tolerated(6)], [0, 1]);
+});
+
 test("a disk is judged by its recent syncs, and not by one outlier", () => {
   assert.equal(findings({ after: syncs(5, 0, 1) }), "");
   assert.equal(findings({ after: syncs(1000, 0, 9) }), "");

@@ -3,7 +3,7 @@
  * The package uses no Node built-in, so it also runs in a browser.
  */
 
-export { DEFAULT_THRESHOLDS, duration, stateOf, type Thresholds } from "./cluster-view.ts";
+export { DEFAULT_THRESHOLDS, duration, type Thresholds } from "./cluster-view.ts";
 export {
   diagnose,
   FINDING_IDS,
@@ -12,15 +12,24 @@ export {
   type MemberSummary,
   type Report,
 } from "./diagnose.ts";
+export { compareHashes } from "./hashes.ts";
 export { Metrics } from "./metrics.ts";
 export {
   type Certificate,
   discover,
-  type HttpResponse,
-  keepsTls,
   type Observation,
   type ObserveOptions,
   observe,
   PROBE_PATH,
 } from "./observe.ts";
+export { keepsTls, type MemberReport, type Observer, stateOf } from "./sample.ts";
 export { type Space, spaceByPrefix } from "./space-by-prefix.ts";
+export {
+  type Condition,
+  conditionOf,
+  isWorking,
+  lacksEntries,
+  quorumOf,
+  type SurveyResult,
+  survey,
+} from "./survey.ts";

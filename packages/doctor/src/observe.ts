@@ -1,54 +1,40 @@
 /**
  * Collects what the rules need: two samples of each member, and its response times in between.
  * No request enters the raft log or needs a quorum. That excludes listing alarms, which upstream
- * proposes. Status and `/metrics` substitute for each other: only the former requires a login, and
- * only the latter can be on another port.
+ * proposes.
  */
 
 import { errorMessage } from "@etcd-ts/base";
-import type { RawApi } from "@etcd-ts/client/raw";
-import type { Member, StatusResponse } from "@etcd-ts/proto";
-import { Metrics } from "./metrics.ts";
+import type { Member } from "@etcd-ts/proto";
+import { compareHashes, type HashComparison } from "./hashes.ts";
+import {
+  callTo,
+  get,
+  type HttpResponse,
+  keepsTls,
+  type Observer,
+  type Sample,
+  takeSample,
+  withTimeout,
+} from "./sample.ts";
 import { type Text, t, verbatim } from "./text.ts";
 
-export interface ObserveOptions {
-  readonly raw: RawApi;
+export interface ObserveOptions extends Observer {
   readonly endpoints: readonly string[];
   /** Also contacts the other members at their advertised URLs. Default: true. */
   readonly discover?: boolean;
-  /** Compares hashes, for which each member reads its whole database. Default: true. */
+  /** Compares hashes, for which each member may read its whole database for a minute. Default: true. */
   readonly hashes?: boolean;
   /** The time between the samples. Default: 5000. */
   readonly intervalMs?: number;
-  /** The limit for each request. A hash may take a minute longer. Default: 5000. */
-  readonly timeoutMs?: number;
-  readonly signal?: AbortSignal | undefined;
-  /** Gets `/metrics` or `PROBE_PATH`, and rejects unless the status is 200. Default: `fetch`. */
-  readonly get?: (endpoint: string, path: string, signal: AbortSignal) => Promise<HttpResponse>;
   /** Reads the certificate of a URL, if it uses TLS. Without it, certificates are not checked. */
   readonly certificate?: (url: string, signal: AbortSignal) => Promise<Certificate | undefined>;
-}
-
-export interface HttpResponse {
-  readonly text: string;
-  /** The `Date` header. */
-  readonly date?: string | undefined;
 }
 
 export interface Certificate {
   readonly url: string;
   readonly notBeforeMs: number;
   readonly notAfterMs: number;
-}
-
-export interface Sample {
-  readonly atMs: number;
-  /** The member's ID in hexadecimal. Undefined if it has not responded. */
-  readonly id?: string | undefined;
-  readonly status?: StatusResponse | undefined;
-  readonly metrics?: Metrics | undefined;
-  /** Why there is no status. */
-  readonly error?: string | undefined;
 }
 
 /** A request that takes the member no work and no disk access. */
@@ -68,21 +54,14 @@ export interface EndpointObservation {
   readonly probes: readonly Probe[];
 }
 
-interface Hash {
-  readonly id: string;
-  readonly revision: number;
-  readonly compactRevision: number;
-  readonly hash: number;
-}
-
 /** Times are milliseconds since 1970, by the observer's clock. */
 export interface Observation {
   readonly atMs: number;
   /** Empty if no endpoint has returned the list. */
   readonly members: readonly Member[];
   readonly endpoints: readonly EndpointObservation[];
-  /** Comparable hashes, or the reason why there are none. */
-  readonly hashes: readonly Hash[] | Text;
+  /** The comparison, or the reason why there is none. */
+  readonly hashes: HashComparison | Text;
   readonly certificates: readonly Certificate[];
 }
 
@@ -91,10 +70,8 @@ export const PROBE_PATH = "/livez?exclude=serializable_read";
 
 export const NOT_REQUESTED = t("not requested", "未要求检查");
 
-const TIMEOUT_MS = 5000;
 const PROBES = 25;
-const HASH_ATTEMPTS = 3;
-const HASH_PAUSE_MS = 1000;
+const HASH_MS = 60_000;
 
 /** Failures become part of the result. Rejects only if the signal aborts. */
 export async function observe(options: ObserveOptions): Promise<Observation> {
@@ -150,30 +127,6 @@ export async function discover(options: ObserveOptions) {
   return { members, contacts };
 }
 
-/** A client that was given a TLS endpoint must not send its credentials to a URL without TLS. */
-export function keepsTls(advertisedUrl: string, givenUrls: readonly string[]): boolean {
-  const isSecure = (url: string) => /^(https|unixs):/i.test(url);
-  return isSecure(advertisedUrl) || !givenUrls.some(isSecure);
-}
-
-async function takeSample(options: ObserveOptions, endpoint: string): Promise<Sample> {
-  let error: string | undefined;
-  const [status, metrics] = await Promise.all([
-    options.raw.maintenance.status({}, callTo(options, endpoint)).catch((reason) => {
-      error = errorMessage(reason).replace("latest balancer error: ", "");
-      return undefined;
-    }),
-    get(options, endpoint, "/metrics").then(
-      ({ text }) => Metrics.parse(text),
-      () => undefined,
-    ),
-  ]);
-  const scrapedId = metrics?.series("etcd_server_id")[0]?.labels.server_id;
-  const id = status?.header?.memberId.toString(16) ?? scrapedId;
-  // A proxy or a load balancer can return the metrics of another process.
-  return { atMs: Date.now(), id, status, metrics: id === scrapedId ? metrics : undefined, error };
-}
-
 /** Probes leave on a schedule. If each waited for the last, a stall would be sampled only once. */
 async function probe(options: ObserveOptions, endpoint: string): Promise<Probe[]> {
   const periodMs = (options.intervalMs ?? 5000) / PROBES;
@@ -195,77 +148,19 @@ async function probe(options: ObserveOptions, endpoint: string): Promise<Probe[]
   return await successes(probes);
 }
 
-/** A compaction in progress can make hashes differ, so a mismatch must occur in every attempt. */
 async function hashesOf(
   options: ObserveOptions,
   all: readonly EndpointObservation[],
-): Promise<Hash[] | Text> {
-  const voters = all.filter(({ after: { status } }) => status?.isLearner === false && status.leader !== 0n);
+): Promise<HashComparison | Text> {
+  const voters = all
+    .filter(({ after: { status } }) => status?.isLearner === false && status.leader !== 0n)
+    .map(({ endpoint, after }) => ({ id: after.id!, endpoint, metrics: after.metrics }));
   if (voters.length < 2)
     return t(
       "fewer than two voters report their status and have a leader",
       "报告了状态且有领导者的投票成员不足两个",
     );
-  const kinds = voters.map(
-    ({ after: { status } }) => `${status!.header?.clusterId} ${status!.version.split(".", 2)}`,
-  );
-  if (new Set(kinds).size > 1)
-    return t("the members differ in their minor version or cluster ID", "各成员的次版本号或集群 ID 不同");
-  const revision = Math.min(...voters.map(({ after }) => after.status!.header!.revision));
-  const hashOf = async ({ endpoint, after }: EndpointObservation): Promise<Hash> => {
-    const call = callTo(options, endpoint, 60_000);
-    const { hash, compactRevision } = await options.raw.maintenance.hashKv({ revision }, call);
-    return { id: after.id!, revision, compactRevision, hash };
-  };
-  try {
-    for (let attempt = 1; ; attempt++) {
-      const hashes = await Promise.all(voters.map(hashOf));
-      const agree = (field: keyof Hash) => hashes.every((hash) => hash[field] === hashes[0]![field]);
-      if (!agree("compactRevision"))
-        return t("the members have compacted at different revisions", "各成员压缩到的修订版本不同");
-      if (agree("hash")) return hashes;
-      if (hashes[0]!.compactRevision > 0 && (await hasNoKeys(options, voters[0]!)))
-        return t(
-          "healthy members can have different hashes while a compacted store has no keys",
-          "压缩后的存储中没有键时，健康成员的哈希值也可能不同",
-        );
-      if (attempt === HASH_ATTEMPTS) return hashes;
-      await new Promise((resolve) => setTimeout(resolve, HASH_PAUSE_MS));
-    }
-  } catch (error) {
-    return verbatim(errorMessage(error));
-  }
-}
-
-async function hasNoKeys(
-  options: ObserveOptions,
-  { endpoint, after }: EndpointObservation,
-): Promise<boolean> {
-  const all = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0), countOnly: true, serializable: true };
-  const keys = after.metrics?.get("etcd_debugging_mvcc_keys_total");
-  return (keys ?? (await options.raw.kv.range(all, callTo(options, endpoint))).count) === 0;
-}
-
-function callTo({ timeoutMs = TIMEOUT_MS, signal }: ObserveOptions, endpoint: string, extraMs = 0) {
-  return { endpoint, timeoutMs: timeoutMs + extraMs, signal };
-}
-
-function get(options: ObserveOptions, endpoint: string, path: string): Promise<HttpResponse> {
-  return withTimeout(options, (signal) => (options.get ?? fetchText)(endpoint, path, signal));
-}
-
-async function fetchText(endpoint: string, path: string, signal: AbortSignal): Promise<HttpResponse> {
-  // A browser would otherwise queue equal requests behind one cache entry.
-  const init = { signal, cache: "no-store" } as const;
-  const response = await fetch(endpoint.replace(/\/$/, "") + path, init);
-  const text = await response.text();
-  if (!response.ok) throw new Error(`HTTP ${response.status}`);
-  return { text, date: response.headers.get("date") ?? undefined };
-}
-
-async function withTimeout<T>(options: ObserveOptions, run: (signal: AbortSignal) => Promise<T>): Promise<T> {
-  options.signal?.throwIfAborted();
-  return await run(AbortSignal.timeout(Math.ceil(options.timeoutMs ?? TIMEOUT_MS)));
+  return await compareHashes(options, voters, HASH_MS).catch((error) => verbatim(errorMessage(error)));
 }
 
 async function successes<T>(attempts: readonly Promise<T | undefined>[]): Promise<T[]> {

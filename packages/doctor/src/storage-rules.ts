@@ -58,9 +58,11 @@ export const STORAGE_RULES = {
   },
 
   "hash-mismatch": (cluster) => {
-    const { hashes } = cluster.observation;
-    if ("en" in hashes) return hashes;
-    if (new Set(hashes.map(({ hash }) => hash)).size === 1) return false;
+    const comparison = cluster.observation.hashes;
+    if ("en" in comparison) return comparison;
+    if (comparison.result === "unknown") return comparison.reason;
+    if (comparison.result === "equal") return false;
+    const { hashes } = comparison;
     const outliers = hashes.filter(
       ({ hash }) => hashes.filter((other) => other.hash === hash).length < cluster.quorum,
     );

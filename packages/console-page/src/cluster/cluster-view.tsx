@@ -1,12 +1,13 @@
 /** The state of the cluster, with its health first, and maintenance. */
 
+import type { MemberReport } from "@etcd-ts/doctor";
 import { etcd } from "../session.ts";
 import { Action } from "../ui/dialog.tsx";
 import { Card, download, Field, Notice, Spinner } from "../ui/elements.tsx";
 import { size, t } from "../ui/locale.ts";
 import { Clients } from "./clients.tsx";
 import { Findings } from "./findings.tsx";
-import { assess, type MemberState, type Report } from "./health.ts";
+import { assess, type MemberState } from "./health.ts";
 import { MemberTable } from "./member-table.tsx";
 import { newestStatus, useMembers } from "./members.ts";
 import { Headline, Tiles } from "./overview.tsx";
@@ -58,7 +59,7 @@ export function ClusterView() {
   );
 }
 
-function Maintenance({ report: { revision, sizeBytes } }: { report: Report }) {
+function Maintenance({ report: { revision, sizeBytes } }: { report: MemberReport }) {
   async function saveSnapshot(_: unknown, signal: AbortSignal, report: (progress: string) => void) {
     // The browser can move blobs to the disk.
     const parts: Blob[] = [];

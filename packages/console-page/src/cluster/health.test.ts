@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Metrics, stateOf } from "@etcd-ts/doctor";
+import { type Condition, conditionOf, Metrics, stateOf } from "@etcd-ts/doctor";
 import { createMember, createResponseHeader, createStatusResponse } from "@etcd-ts/proto";
-import { assess, type Condition, conditionOf, type MemberState } from "./health.ts";
+import { assess, type MemberState } from "./health.ts";
 
 function absent(n: number, condition: Condition): MemberState {
   const member = createMember({ id: BigInt(n), name: `m${n}` });

@@ -1,10 +1,11 @@
 /** A row for each member, with the actions on it. */
 
+import type { MemberReport } from "@etcd-ts/doctor";
 import { etcd, membership } from "../session.ts";
 import { Action } from "../ui/dialog.tsx";
 import { Bar, Card, ErrorText, Table } from "../ui/elements.tsx";
 import { number, size, t } from "../ui/locale.ts";
-import type { MemberState, Report } from "./health.ts";
+import type { MemberState } from "./health.ts";
 import { consoleHref } from "./outage.tsx";
 import { type ClusterProps, describe } from "./overview.tsx";
 
@@ -85,7 +86,7 @@ function Details({
   leader,
 }: {
   member: MemberState;
-  report: Report;
+  report: MemberReport;
   leader: MemberState | undefined;
 }) {
   const unused = size(sizeBytes - inUseBytes);

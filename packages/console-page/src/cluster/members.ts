@@ -9,12 +9,12 @@
 import { errorMessage } from "@etcd-ts/base";
 import { RequestError } from "@etcd-ts/client/browser";
 import { Code } from "@etcd-ts/client/raw";
-import { Metrics, PROBE_PATH, stateOf } from "@etcd-ts/doctor";
+import { conditionOf, lacksEntries, Metrics, PROBE_PATH, stateOf } from "@etcd-ts/doctor";
 import type { Member, StatusResponse } from "@etcd-ts/proto";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { etcd, httpGet, membership, pause } from "../session.ts";
 import { t } from "../ui/locale.ts";
-import { conditionOf, type MemberState } from "./health.ts";
+import type { MemberState } from "./health.ts";
 
 type Reading = Omit<MemberState, keyof Member>;
 
@@ -120,12 +120,10 @@ class Poller {
     }
   }
 
-  /** Unlike the commit index, the leader's word also tells when a majority writes nothing. */
   private lacksEntries(id: bigint): boolean {
     return [...this.polls.values()].some(
       ({ reading: { metrics, scrapedMs } }) =>
-        Date.now() - scrapedMs < SCRAPE_MS + STALE_MS &&
-        metrics?.get("etcd_server_follower_lag_entries", { To: id.toString(16) }),
+        Date.now() - scrapedMs < SCRAPE_MS + STALE_MS && lacksEntries(metrics, id.toString(16)),
     );
   }
 

@@ -1,9 +1,9 @@
 /** The health of the cluster in a sentence, and its most important numbers. */
 
-import { DEFAULT_THRESHOLDS } from "@etcd-ts/doctor";
+import { type Condition, DEFAULT_THRESHOLDS } from "@etcd-ts/doctor";
 import { Fact, Icon, type Parent } from "../ui/elements.tsx";
 import { age, number, t, timeOfDay } from "../ui/locale.ts";
-import type { Condition, Health, MemberState } from "./health.ts";
+import type { Health, MemberState } from "./health.ts";
 
 export interface ClusterProps {
   readonly members: readonly MemberState[];

@@ -1,9 +1,10 @@
 /** The members and their connections as a picture, and the changes of their roles as a list. */
 
+import type { Condition } from "@etcd-ts/doctor";
 import { useRef } from "preact/hooks";
 import { Card } from "../ui/elements.tsx";
 import { number, t, timeOfDay } from "../ui/locale.ts";
-import type { Condition, MemberState } from "./health.ts";
+import type { MemberState } from "./health.ts";
 import { type ClusterProps, describe } from "./overview.tsx";
 
 interface Change {

@@ -3,32 +3,32 @@
  * a retry, a lost response and a resumed command all take the same path.
  *
  * The new member receives a copy of the leader's database, with any corruption in it. So a CORRUPT
- * alarm or a difference between the members' hashes ends the command.
+ * alarm or a difference between the members' hashes ends the command, and it does not continue
+ * while the hashes cannot be compared.
  */
 
 import { setTimeout as delay } from "node:timers/promises";
 import { MILLISECOND } from "@etcd-ts/base";
-import { type Client, errorText, isTransient, RequestError, splitEndpoint } from "@etcd-ts/client";
+import { type Client, errorText, isTransient, RequestError } from "@etcd-ts/client";
 import { CommandError, EXIT_ERROR } from "@etcd-ts/command-line";
-import { keepsTls } from "@etcd-ts/doctor";
 import {
-  AlarmType,
-  ClusterService,
-  KVService,
-  MaintenanceService,
-  type Member,
-  type Method,
-} from "@etcd-ts/proto";
+  compareHashes,
+  isWorking,
+  keepsTls,
+  type ObserveOptions,
+  quorumOf,
+  type SurveyResult,
+  survey,
+} from "@etcd-ts/doctor";
+import { AlarmType, ClusterService, MaintenanceService, type Member, type Method } from "@etcd-ts/proto";
 import { reportText } from "../output/report.ts";
-import { secureOptions } from "../session/secure-options.ts";
-import { metricsOf } from "../session/server-metrics.ts";
+import { observerOf } from "../session/server-metrics.ts";
 import type { Session } from "../session/session.ts";
 import {
   countVoters,
   label,
   newMember,
   planText,
-  quorumOf,
   type Replacement,
   type ReplacementRequest,
   remainingSteps,
@@ -39,11 +39,9 @@ import {
 
 type ReplaceSession = Session<{ readonly "dry-run": boolean; readonly "stable-time": number }>;
 
-interface ProbedMember extends SurveyedMember {
+interface ProbedMember extends SurveyedMember, SurveyResult {
   /** Where the member responded. */
-  readonly endpoint?: string;
-  readonly isLeader?: boolean;
-  readonly appliedIndex?: number;
+  readonly endpoint: string | undefined;
 }
 
 interface Survey {
@@ -55,15 +53,13 @@ interface Survey {
 class NotReady extends Error {}
 
 const { memberList, memberAdd, memberPromote, memberRemove } = ClusterService.methods;
-const { status, moveLeader, alarm, hashKv } = MaintenanceService.methods;
+const { status, moveLeader, alarm } = MaintenanceService.methods;
 const RETRY_MS = 500;
 /** Only guards against a wrong ID: the operator has declared the member dead. */
 const DEAD_PROBE_MS = 3000;
 const LAG_MS_MAX = 1000;
 /** Added to the command timeout, because a hash reads the whole database. */
 const HASH_MS = 600_000;
-/** A compaction in progress can make the hashes of healthy members differ. */
-const HASH_ATTEMPTS = 3;
 const REPAIR = `Find the member that differs with "etcdctl endpoint hashkv --cluster". Stop it, run "etcdutl repair" on it with --from-peer for one of the majority, start it, and run "etcdctl alarm disarm". Also remove any member that this command has added: it may have copied the corrupt data.`;
 /** Enough to outlast an election. Once the plan is printed, attempts are unlimited. */
 const FIRST_SURVEY_ATTEMPTS = 5;
@@ -81,14 +77,18 @@ const RETRIED: readonly RequestError["errorName"][] = [
   "authOldRevision",
 ];
 
-export async function replaceMember(session: ReplaceSession, request: ReplacementRequest): Promise<void> {
+export async function replaceMember(
+  session: ReplaceSession,
+  request: ReplacementRequest,
+  write = (text: string): void => void process.stdout.write(text),
+): Promise<void> {
   const endpoints = await session.endpoints();
   const client = await session.connect(endpoints, await session.credentials(), {
     isQuiet: true,
     defersLogin: true,
   });
   try {
-    await new Replacer(session, client).run(request);
+    await new Replacer(session, client, await observerOf(session, client), write).run(request);
   } catch (error) {
     throw error instanceof CommandError ? error : new CommandError(EXIT_ERROR, errorText(error));
   }
@@ -97,22 +97,28 @@ export async function replaceMember(session: ReplaceSession, request: Replacemen
 class Replacer {
   private readonly session: ReplaceSession;
   private readonly client: Client;
+  private readonly observer: ObserveOptions;
+  private readonly write: (text: string) => void;
   /** Set by the first step of `run`. */
   private replacement!: Replacement;
   private readonly givenEndpoints: readonly string[];
-  private readonly givenUrls: readonly string[];
   private clusterId: bigint | undefined;
   private lastLine = "";
   private hasPlan = false;
   private hasSeenNewMember = false;
   private hasComparedNewMember = false;
 
-  constructor(session: ReplaceSession, client: Client) {
+  constructor(
+    session: ReplaceSession,
+    client: Client,
+    observer: ObserveOptions,
+    write: (text: string) => void,
+  ) {
     this.session = session;
     this.client = client;
+    this.observer = observer;
+    this.write = write;
     this.givenEndpoints = client.pool.endpoints;
-    const { tlsByDefault } = secureOptions(session);
-    this.givenUrls = this.givenEndpoints.map((endpoint) => splitEndpoint(endpoint, tlsByDefault).join("://"));
   }
 
   async run(request: ReplacementRequest): Promise<void> {
@@ -122,19 +128,19 @@ class Replacer {
     );
     const { oldId, name } = this.replacement;
     const first = await this.retry(() => this.survey(), FIRST_SURVEY_ATTEMPTS);
-    await this.mustBeLostToPeers(first);
+    this.checkDisconnected(first);
     this.say(planText(this.replacement, first.members));
     this.hasPlan = true;
     const isDryRun = this.session.flags["dry-run"];
     await this.retry(
-      async () => this.compareHashes(await this.survey()),
+      async () => this.mustStoreSameData(await this.survey()),
       isDryRun ? FIRST_SURVEY_ATTEMPTS : undefined,
     );
     if (isDryRun) return;
     this.say(
       `\nIf this command is interrupted, repeat it as: member replace ${resumeArguments(this.replacement)}`,
     );
-    while (await this.retry(() => this.step()));
+    for (let hasSteps = true; hasSteps; ) hasSteps = await this.retry(() => this.step());
     this.say(`Replaced ${oldId.toString(16)} with ${name}. Update the endpoints of your clients.`);
     const { alarms } = await this.retry(() => this.call(alarm, {}));
     if (alarms.some((each) => each.memberId === oldId && each.alarm === AlarmType.NOSPACE))
@@ -142,22 +148,25 @@ class Replacer {
   }
 
   /** A member that this host cannot reach may still vote and replicate. Its peers know. */
-  private async mustBeLostToPeers({ members, leader }: Survey): Promise<void> {
+  private checkDisconnected({ members, leader }: Survey): void {
     const old = members.find(({ id }) => id === this.replacement.oldId);
     if (old === undefined || old.isHealthy) return;
-    const peers = members.filter((member) => member !== old && member.endpoint !== undefined);
-    const metrics = await Promise.all(
-      peers.map(({ endpoint }) => metricsOf(this.session, endpoint!).catch(() => undefined)),
-    );
+    if (old.condition === "stalled")
+      throw new CommandError(
+        EXIT_ERROR,
+        `${label(old)} is running, but applies no entries; stop it and use --dead`,
+      );
     const remote = { Remote: old.id.toString(16) };
-    const connected = peers.filter((_, i) => (metrics[i]?.get("etcd_network_active_peers", remote) ?? 0) > 0);
+    const connected = members.filter(
+      ({ report }) => (report?.metrics?.get("etcd_network_active_peers", remote) ?? 0) > 0,
+    );
     if (connected.length > 0)
       throw new CommandError(
         EXIT_ERROR,
         `${label(old)} is not healthy from here, but is connected to ${connected.map(label).join(", ")}; add a working address of it to --endpoints, or stop it and use --dead`,
       );
     // Only the leader replicates. An error page must not pass for a lack of connections.
-    const isConfirmed = metrics[peers.indexOf(leader)]?.get("etcd_server_has_leader") !== undefined;
+    const isConfirmed = leader.report?.metrics?.get("etcd_server_has_leader") !== undefined;
     if (this.replacement.isDead && !isConfirmed)
       throw new CommandError(
         EXIT_ERROR,
@@ -175,7 +184,7 @@ class Replacer {
     const hasJoined = step === undefined || (step === "remove" && !this.replacement.isDead);
     if (hasJoined && !this.hasComparedNewMember) {
       mustBeHealthy(added!);
-      await this.compareHashes(survey);
+      await this.mustStoreSameData(survey);
     }
     if (step === "add") await this.add(survey);
     else if (step === "promote") await this.promote(survey, added!);
@@ -207,10 +216,10 @@ class Replacer {
       if (raftAppliedIndex < raftIndex)
         throw new NotReady(`${name} is ${raftIndex - raftAppliedIndex} entries behind`);
     } while (performance.now() < endMs);
-    await this.compareHashes(await this.survey(), learner).catch(async (error) => {
+    await this.mustStoreSameData(await this.survey(), learner).catch(async (error) => {
       if (!(error instanceof RequestError && error.errorName === "notSupportedForLearner")) throw error;
       // An upstream learner does not serve its hash, so it is compared after the promotion.
-      await this.compareHashes(await this.survey());
+      await this.mustStoreSameData(await this.survey());
     });
     await this.mustHaveNoCorruptAlarm();
     await this.call(memberPromote, { id: learner.id }, leader);
@@ -226,7 +235,7 @@ class Replacer {
     if (old === leader) {
       const [next] = others
         .filter(({ isHealthy }) => isHealthy)
-        .sort((a, b) => b.appliedIndex! - a.appliedIndex!);
+        .sort((a, b) => b.report!.appliedIndex - a.report!.appliedIndex);
       await this.call(moveLeader, { targetId: next!.id }, leader);
       return this.say(`Transferred leadership to ${label(next!)}.`);
     }
@@ -234,8 +243,8 @@ class Replacer {
     this.say(`Removed ${label(old)}.`);
   }
 
-  /** Throws a `CommandError` unless the healthy voters and `learner` store the same data. */
-  private async compareHashes({ members, leader }: Survey, learner?: ProbedMember): Promise<void> {
+  /** Throws unless hashes prove that the healthy voters and `learner` store the same data. */
+  private async mustStoreSameData({ members, leader }: Survey, learner?: ProbedMember): Promise<void> {
     const added = newMember(this.replacement, members);
     const voters = members.filter(({ isHealthy, isLearner }) => isHealthy && !isLearner);
     const staying = voters.filter(({ id }) => id !== this.replacement.oldId);
@@ -243,48 +252,20 @@ class Replacer {
     const needsOld =
       leader.id === this.replacement.oldId || staying.filter((voter) => voter !== added).length < 2;
     const compared = [...(needsOld ? voters : staying), ...(learner ? [learner] : [])];
-    for (let attempt = 1; compared.length > 1; attempt++) {
-      const hashes = await this.hashesOf(compared);
-      if (isUniform(hashes.map(({ hash }) => hash))) break;
-      // Healthy members can differ while a compacted store has no keys.
-      if (hashes[0]!.compactRevision > 0 && (await this.isEmpty(leader))) break;
-      if (attempt === HASH_ATTEMPTS) {
-        const found = compared.map((member, i) => `${label(member)} has hash ${hashes[i]!.hash}`);
-        throw new CommandError(
-          EXIT_ERROR,
-          `the members store different data: ${found.join(", ")}. ${REPAIR}`,
-        );
-      }
-      await delay(RETRY_MS);
-    }
+    if (compared.length > 1) await this.mustHaveEqualHashes(compared);
     this.hasComparedNewMember ||= compared.some(({ id }) => id === added?.id);
   }
 
-  /** Hashes that cover the same revisions, in the order of `members`. */
-  private async hashesOf(members: readonly ProbedMember[]) {
-    const timeoutMs = this.session.timeoutMs + HASH_MS;
-    const hashesAt = (revision: number) =>
-      Promise.all(
-        members.map(({ endpoint }) => this.client.unary(hashKv, { revision }, { endpoint, timeoutMs })),
-      );
-    const statuses = await Promise.all(members.map((member) => this.call(status, {}, member)));
-    const common = await hashesAt(Math.min(...statuses.map(({ header }) => header!.revision))).catch(
-      (error) => {
-        if (!(error instanceof RequestError && error.reason === "compacted")) throw error;
-      },
-    );
-    if (common && isUniform(common.map(({ compactRevision }) => compactRevision))) return common;
-    // An idle or full cluster stays at the revision of its last compaction. etcd 3.5 rejects it.
-    // Later versions respond with that compaction's hash, which a new or restarted member lacks.
-    const latest = await hashesAt(0);
-    if (isUniform(latest.map(({ header, compactRevision }) => `${header!.revision}/${compactRevision}`)))
-      return latest;
-    throw new NotReady("the hashes are not comparable until all members have compacted");
-  }
-
-  private async isEmpty(member: ProbedMember): Promise<boolean> {
-    const all = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0), countOnly: true };
-    return (await this.call(KVService.methods.range, all, member)).count === 0;
+  private async mustHaveEqualHashes(members: readonly ProbedMember[]): Promise<void> {
+    const contacts = members.map(({ id, endpoint }) => ({ id: id.toString(16), endpoint: endpoint! }));
+    const comparison = await compareHashes(this.observer, contacts, HASH_MS);
+    if (comparison.result === "equal") return;
+    if (comparison.result === "unknown") {
+      const message = `cannot compare the members' data: ${comparison.reason.en}`;
+      throw comparison.isTemporary ? new NotReady(message) : new CommandError(EXIT_ERROR, message);
+    }
+    const found = members.map((member, i) => `${label(member)} has hash ${comparison.hashes[i]!.hash}`);
+    throw new CommandError(EXIT_ERROR, `the members store different data: ${found.join(", ")}. ${REPAIR}`);
   }
 
   private async mustHaveNoCorruptAlarm(): Promise<void> {
@@ -305,41 +286,43 @@ class Replacer {
   }
 
   private async survey(): Promise<Survey> {
-    const members = await Promise.all((await this.list()).map((member) => this.probe(member)));
-    const leader = members.find(({ isLeader }) => isLeader);
+    const listed = await this.list();
+    const endpoints = await Promise.all(listed.map((member) => this.locate(member)));
+    const contacts = listed.flatMap(({ id }, i) =>
+      endpoints[i] ? [{ id: id.toString(16), endpoint: endpoints[i] }] : [],
+    );
+    const results = await survey(this.observer, contacts);
+    const members = listed.map((member, i): ProbedMember => {
+      const result = results.get(member.id.toString(16)) ?? { condition: "unreachable" };
+      return { ...member, ...result, endpoint: endpoints[i], isHealthy: isWorking(result.condition) };
+    });
+    const leader = members.find(({ report }) => report?.isLeader);
     if (leader === undefined) throw new NotReady("cannot reach the leader; add its address to --endpoints");
     // The given endpoints may include only the member that is removed.
     const voters = members.flatMap(({ endpoint, isLearner }) => (endpoint && !isLearner ? [endpoint] : []));
     this.client.pool.replace([...new Set([...voters, ...this.givenEndpoints])]);
     await this.mustHaveNoCorruptAlarm();
+    // The new member copies the leader's data, and only healthy members are compared.
+    if (!leader.isHealthy) throw new NotReady(`the leader ${label(leader)} applies no entries`);
     return { members, leader };
   }
 
   /** Advertised URLs may be unreachable from here, or lead to another member, as localhost does. */
-  private async probe(member: Member): Promise<ProbedMember> {
+  private async locate(member: Member): Promise<string | undefined> {
     const isDead = this.replacement.isDead && member.id === this.replacement.oldId;
-    if (member.name === "" || (isDead && this.hasPlan)) return { ...member, isHealthy: false };
+    if (member.name === "" || (isDead && this.hasPlan)) return undefined;
     const timeoutMs = isDead ? DEAD_PROBE_MS : this.session.timeoutMs;
     const done = new AbortController();
-    const advertised = member.clientUrls.filter((url) => keepsTls(url, this.givenUrls));
+    const advertised = member.clientUrls.filter((url) => keepsTls(url, this.observer.endpoints));
     const attempts = [...new Set([...advertised, ...this.givenEndpoints])].map(async (endpoint) => {
-      const { header, leader, raftAppliedIndex } = await this.client.unary(
-        status,
-        {},
-        { endpoint, timeoutMs, signal: done.signal },
-      );
+      const { header } = await this.client.unary(status, {}, { endpoint, timeoutMs, signal: done.signal });
       if (header?.memberId !== member.id || header.clusterId !== this.clusterId)
         throw new NotReady("another member");
-      return {
-        endpoint,
-        isHealthy: leader !== 0n,
-        isLeader: leader === member.id,
-        appliedIndex: raftAppliedIndex,
-      };
+      return endpoint;
     });
-    const found = await Promise.any(attempts).catch(() => ({ isHealthy: false }));
+    const found = await Promise.any(attempts).catch(() => undefined);
     done.abort();
-    return { ...member, ...found };
+    return found;
   }
 
   private call<Request, Response>(
@@ -368,13 +351,9 @@ class Replacer {
   }
 
   private say(line: string): void {
-    if (line !== this.lastLine) process.stdout.write(reportText(line.split("\n")));
+    if (line !== this.lastLine) this.write(reportText(line.split("\n")));
     this.lastLine = line;
   }
-}
-
-function isUniform(values: readonly unknown[]): boolean {
-  return new Set(values).size === 1;
 }
 
 function mustBeHealthy(member: ProbedMember): void {

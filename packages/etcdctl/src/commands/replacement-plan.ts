@@ -5,6 +5,7 @@
 
 import { shellWord } from "@etcd-ts/base";
 import { CommandError, EXIT_ERROR } from "@etcd-ts/command-line";
+import { quorumOf } from "@etcd-ts/doctor";
 import type { Member } from "@etcd-ts/proto";
 import { plainText } from "../output/report.ts";
 
@@ -24,7 +25,7 @@ export interface ReplacementRequest extends Pick<Replacement, "isDead" | "resume
 }
 
 export interface SurveyedMember extends Member {
-  /** Whether the member responds and has a leader. */
+  /** Whether the member responds, has a leader, and is not stalled. */
   readonly isHealthy: boolean;
 }
 
@@ -78,18 +79,14 @@ export function newMember<T extends Member>({ oldId, peerUrls }: Replacement, me
   );
 }
 
-export function quorumOf(voters: number): number {
-  return Math.floor(voters / 2) + 1;
-}
-
 export function label({ id, name }: Member): string {
   return name === "" ? id.toString(16) : `${plainText(name)} (${id.toString(16)})`;
 }
 
 /** The plan as a table. Throws a `CommandError` if the replacement is unsafe or cannot finish. */
 export function planText(replacement: Replacement, members: readonly SurveyedMember[]): string {
-  const problem = objection(replacement, members);
-  if (problem !== undefined) throw new CommandError(EXIT_ERROR, problem);
+  const reason = unsafeReason(replacement, members);
+  if (reason !== undefined) throw new CommandError(EXIT_ERROR, reason);
   const old = members.find(({ id }) => id === replacement.oldId);
   let { voters, healthy } = countVoters(members);
   const rows = [["PLAN", "VOTERS", "HEALTHY", "QUORUM", "CAN LOSE"]];
@@ -114,7 +111,7 @@ export function countVoters(members: readonly SurveyedMember[]) {
   return { voters: voters.length, healthy: voters.filter(({ isHealthy }) => isHealthy).length };
 }
 
-function objection(replacement: Replacement, members: readonly SurveyedMember[]): string | undefined {
+function unsafeReason(replacement: Replacement, members: readonly SurveyedMember[]): string | undefined {
   const { oldId, name, peerUrls, isDead, resumes } = replacement;
   const old = members.find(({ id }) => id === oldId);
   const added = newMember(replacement, members);
