@@ -5,7 +5,7 @@
 
 import { errorMessage, keyBytes } from "@etcd-ts/base";
 import { type Credentials, createClient, gateway, RequestError } from "@etcd-ts/client/browser";
-import { PROBE_PATH } from "@etcd-ts/doctor";
+import { PROBE_PATH } from "@etcd-ts/ops/doctor";
 import { Code, type Member, PermissionType } from "@etcd-ts/proto";
 import { signal } from "@preact/signals";
 import { decodeSpan, EVERYTHING, intersect, type Span, union } from "./keys/key.ts";

@@ -9,7 +9,6 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { ByteBudget } from "@etcd-ts/base";
 import type { HttpGet, RpcClient } from "@etcd-ts/client";
-import { keepsTls } from "@etcd-ts/doctor";
 import {
   type Handler,
   Http1Exchange,
@@ -19,6 +18,7 @@ import {
   respondWithError,
   serveRequest,
 } from "@etcd-ts/http";
+import { keepsTls } from "@etcd-ts/ops";
 import { allServices, ClusterService, MaintenanceService, type Method } from "@etcd-ts/proto";
 import { type Metadata, relay } from "./relay.ts";
 import { ROOT_PATH, site } from "./site.ts";

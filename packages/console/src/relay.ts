@@ -5,10 +5,10 @@
 
 import { type ByteBudget, errorMessage, withActivity } from "@etcd-ts/base";
 import type { CallOptions, HttpGet, RpcClient } from "@etcd-ts/client";
-import { PROBE_PATH } from "@etcd-ts/doctor";
 import { type Call, ResponsePipe, Router, type StreamCall } from "@etcd-ts/grpc";
 import { type Exchange, type Handler, NO_SNIFF, PLAIN_TEXT, respondWithError } from "@etcd-ts/http";
 import { Gateway } from "@etcd-ts/json-gateway";
+import { PROBE_PATH } from "@etcd-ts/ops/doctor";
 import { Code, decodeClientRequest, ERRORS, EtcdError, type Method, statusOf } from "@etcd-ts/proto";
 
 /**

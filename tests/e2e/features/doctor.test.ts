@@ -11,7 +11,6 @@ import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { createClient } from "@etcd-ts/client";
-import { FINDING_IDS, type FindingId, type Report } from "@etcd-ts/doctor";
 import {
   CertificateDirectory,
   Cluster,
@@ -27,6 +26,7 @@ import {
   upstreamOf,
   withoutUpstream,
 } from "@etcd-ts/harness";
+import { FINDING_IDS, type FindingId, type Report } from "@etcd-ts/ops/doctor";
 import { TestAuthority } from "@etcd-ts/transport/testing";
 import { changeUnnoticed } from "../../fixtures/database-damage.ts";
 import { call, makeLeader, post, put } from "../../fixtures/retrying-calls.ts";

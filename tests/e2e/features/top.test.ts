@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { createClient, gateway } from "@etcd-ts/client";
-import { spaceByPrefix } from "@etcd-ts/doctor";
 import { Cluster, etcdctl, eventually, type Member, ours, upstream, withoutUpstream } from "@etcd-ts/harness";
+import { spaceByPrefix } from "@etcd-ts/ops/doctor";
 import { post } from "../../fixtures/retrying-calls.ts";
 
 function clientOf(t: TestContext, member: Member, options: Parameters<typeof createClient>[0] = {}) {

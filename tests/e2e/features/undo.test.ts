@@ -18,7 +18,7 @@ import {
   upstreamOf,
   withoutUpstream,
 } from "@etcd-ts/harness";
-import { applyUndo, planUndo } from "@etcd-ts/undo";
+import { applyUndo, planUndo } from "@etcd-ts/ops/undo";
 import { backup, newKeys, newLocation } from "../../fixtures/backup-calls.ts";
 
 const KEYS = process.env.ETCD_TS_LONG ? 100_000 : 2000;

@@ -1,6 +1,6 @@
 /** The state of the cluster, with its health first, and maintenance. */
 
-import type { MemberReport } from "@etcd-ts/doctor";
+import type { MemberReport } from "@etcd-ts/ops";
 import { etcd } from "../session.ts";
 import { Action } from "../ui/dialog.tsx";
 import { Card, download, Field, Notice, Spinner } from "../ui/elements.tsx";

@@ -1,6 +1,6 @@
 /** What `etcdctl doctor` finds, kept up to date. */
 
-import { diagnose, observe } from "@etcd-ts/doctor";
+import { diagnose, observe } from "@etcd-ts/ops/doctor";
 import { useMemo } from "preact/hooks";
 import { etcd, httpGet } from "../session.ts";
 import { Await, Card, CopyButton, ErrorText, Notice } from "../ui/elements.tsx";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Condition, conditionOf, Metrics, stateOf } from "@etcd-ts/doctor";
+import { type Condition, conditionOf, Metrics, stateOf } from "@etcd-ts/ops";
 import { createMember, createResponseHeader, createStatusResponse } from "@etcd-ts/proto";
 import { assess, type MemberState } from "./health.ts";
 

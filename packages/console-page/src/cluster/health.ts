@@ -3,7 +3,7 @@
  * confirmed, and a member is called down only on the word of its peers, if any can be asked.
  */
 
-import { type Condition, isWorking, type MemberReport, type Metrics, quorumOf } from "@etcd-ts/doctor";
+import { type Condition, isWorking, type MemberReport, type Metrics, quorumOf } from "@etcd-ts/ops";
 import type { Member, StatusResponse } from "@etcd-ts/proto";
 
 export interface MemberState extends Member {

@@ -1,6 +1,6 @@
 /** A row for each member, with the actions on it. */
 
-import type { MemberReport } from "@etcd-ts/doctor";
+import type { MemberReport } from "@etcd-ts/ops";
 import { etcd, membership } from "../session.ts";
 import { Action } from "../ui/dialog.tsx";
 import { Bar, Card, ErrorText, Table } from "../ui/elements.tsx";

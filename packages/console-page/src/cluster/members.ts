@@ -9,7 +9,8 @@
 import { errorMessage } from "@etcd-ts/base";
 import { RequestError } from "@etcd-ts/client/browser";
 import { Code } from "@etcd-ts/client/raw";
-import { conditionOf, lacksEntries, Metrics, PROBE_PATH, stateOf } from "@etcd-ts/doctor";
+import { conditionOf, lacksEntries, Metrics, stateOf } from "@etcd-ts/ops";
+import { PROBE_PATH } from "@etcd-ts/ops/doctor";
 import type { Member, StatusResponse } from "@etcd-ts/proto";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { etcd, httpGet, membership, pause } from "../session.ts";

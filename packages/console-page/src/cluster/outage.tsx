@@ -1,6 +1,6 @@
 /** What every view says about the connection to the page's member, and the way to the others. */
 
-import { Metrics } from "@etcd-ts/doctor";
+import { Metrics } from "@etcd-ts/ops";
 import {
   ANY_MEMBER,
   httpGet,

@@ -1,6 +1,7 @@
 /** The health of the cluster in a sentence, and its most important numbers. */
 
-import { type Condition, DEFAULT_THRESHOLDS } from "@etcd-ts/doctor";
+import type { Condition } from "@etcd-ts/ops";
+import { DEFAULT_THRESHOLDS } from "@etcd-ts/ops/doctor";
 import { Fact, Icon, type Parent } from "../ui/elements.tsx";
 import { age, number, t, timeOfDay } from "../ui/locale.ts";
 import type { Health, MemberState } from "./health.ts";

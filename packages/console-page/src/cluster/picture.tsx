@@ -1,6 +1,6 @@
 /** The members and their connections as a picture, and the changes of their roles as a list. */
 
-import type { Condition } from "@etcd-ts/doctor";
+import type { Condition } from "@etcd-ts/ops";
 import { useRef } from "preact/hooks";
 import { Card } from "../ui/elements.tsx";
 import { number, t, timeOfDay } from "../ui/locale.ts";

@@ -1,6 +1,6 @@
 /** Rates and latencies since the view was opened, from the differences between scrapes. */
 
-import type { Metrics } from "@etcd-ts/doctor";
+import type { Metrics } from "@etcd-ts/ops";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import uPlot from "uplot";
 import { Card } from "../ui/elements.tsx";

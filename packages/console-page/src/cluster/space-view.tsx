@@ -1,7 +1,7 @@
 /** Space by prefix, one level at a time. */
 
 import { keyBytes, keyString } from "@etcd-ts/base";
-import { spaceByPrefix } from "@etcd-ts/doctor";
+import { spaceByPrefix } from "@etcd-ts/ops/doctor";
 import { formatKey, parseKey, shortKey } from "../keys/key.ts";
 import { etcd } from "../session.ts";
 import { Await, Bar, Card, Empty, Fact, Notice, Path, prefixHref, Table } from "../ui/elements.tsx";

@@ -6,8 +6,8 @@
 import { equalBytes, keyBytes, keyString } from "@etcd-ts/base";
 import type { RequestError } from "@etcd-ts/client/browser";
 import type { RawApi } from "@etcd-ts/client/raw";
+import { exceedsSizeLimit } from "@etcd-ts/ops/undo";
 import { CompareResult, CompareTarget, decodeKeyValue, type TxnResponse } from "@etcd-ts/proto";
-import { exceedsSizeLimit } from "@etcd-ts/undo";
 import { contains, type Key, type Span } from "./key.ts";
 import type { KeyReader } from "./key-reader.ts";
 

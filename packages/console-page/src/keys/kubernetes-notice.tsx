@@ -1,7 +1,7 @@
 /** Warns before an undo writes Kubernetes objects that are being deleted, or may be. */
 
 import { keyString } from "@etcd-ts/base";
-import { type Change, kubernetesRisks, type Plan } from "@etcd-ts/undo";
+import { type Change, kubernetesRisks, type Plan } from "@etcd-ts/ops/undo";
 import { useMemo } from "preact/hooks";
 import { Notice } from "../ui/elements.tsx";
 import { keyCount, t } from "../ui/locale.ts";

@@ -1,7 +1,7 @@
 /** Undoing changes and restoring a version, with the code of `etcdctl undo`. */
 
 import { keyBytes, keyString } from "@etcd-ts/base";
-import { applyUndo, type Change, leaseExists, phaseOf, planUndo, revisionsName } from "@etcd-ts/undo";
+import { applyUndo, type Change, leaseExists, phaseOf, planUndo, revisionsName } from "@etcd-ts/ops/undo";
 import { editableSpans, etcd } from "../session.ts";
 import { Dialog, type Fields, Message } from "../ui/dialog.tsx";
 import { Await, KeyGroup, Notice } from "../ui/elements.tsx";

@@ -9,8 +9,8 @@ import { errorInChinese } from "./errors.ts";
 const MESSAGE = /(?:new \w*Error\(|message:|\.fail\([\w.]+,|respondWithError\(\w+, \d+,)\s*(["`])(.+?)\1/g;
 
 test("each error that the page, its server or an undo raises has a Chinese text", () => {
-  const messages = ["console-page", "console", "undo"].flatMap((name) => {
-    const directory = new URL(`../../../${name}/src/`, import.meta.url);
+  const messages = ["console-page/src", "console/src", "ops/src/undo"].flatMap((name) => {
+    const directory = new URL(`../../../${name}/`, import.meta.url);
     // The editor explains the errors of the Kubernetes decoder.
     return readdirSync(directory, { recursive: true, encoding: "utf8" })
       .filter((file) => /(?<!\.test|kubernetes)\.tsx?$/.test(file))

@@ -1,4 +1,4 @@
-/** `doctor`: examines a cluster without changing it. The rules are in `@etcd-ts/doctor`. */
+/** `doctor`: examines a cluster without changing it. The rules are in `@etcd-ts/ops/doctor`. */
 
 import {
   errorMessage,
@@ -20,7 +20,7 @@ import {
   type MemberSummary,
   observe,
   type Report,
-} from "@etcd-ts/doctor";
+} from "@etcd-ts/ops/doctor";
 import { ERRORS } from "@etcd-ts/proto";
 import { EXIT_CRITICAL, EXIT_WARNINGS } from "../exit-codes.ts";
 import { columns, isJsonReport, reportText } from "../output/report.ts";

@@ -11,15 +11,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { MILLISECOND } from "@etcd-ts/base";
 import { type Client, errorText, isTransient, RequestError } from "@etcd-ts/client";
 import { CommandError, EXIT_ERROR } from "@etcd-ts/command-line";
-import {
-  compareHashes,
-  isWorking,
-  keepsTls,
-  type ObserveOptions,
-  quorumOf,
-  type SurveyResult,
-  survey,
-} from "@etcd-ts/doctor";
+import { compareHashes, isWorking, keepsTls, quorumOf, type SurveyResult, survey } from "@etcd-ts/ops";
+import type { ObserveOptions } from "@etcd-ts/ops/doctor";
 import { AlarmType, ClusterService, MaintenanceService, type Member, type Method } from "@etcd-ts/proto";
 import { reportText } from "../output/report.ts";
 import { observerOf } from "../session/server-metrics.ts";

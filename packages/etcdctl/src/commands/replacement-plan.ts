@@ -5,7 +5,7 @@
 
 import { shellWord } from "@etcd-ts/base";
 import { CommandError, EXIT_ERROR } from "@etcd-ts/command-line";
-import { quorumOf } from "@etcd-ts/doctor";
+import { quorumOf } from "@etcd-ts/ops";
 import type { Member } from "@etcd-ts/proto";
 import { plainText } from "../output/report.ts";
 

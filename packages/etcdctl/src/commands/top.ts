@@ -11,7 +11,7 @@ import {
   EXIT_ERROR,
   type ValuesOf,
 } from "@etcd-ts/command-line";
-import { discover, type ObserveOptions, spaceByPrefix } from "@etcd-ts/doctor";
+import { discover, type ObserveOptions, spaceByPrefix } from "@etcd-ts/ops/doctor";
 import { type ClientsRequest, type ClientUsage, createClientUsage, type PrefixUsage } from "@etcd-ts/proto";
 import { wordBytes } from "../input/word-bytes.ts";
 import { columns, isJsonReport, reportText } from "../output/report.ts";

@@ -6,7 +6,6 @@ import { createInterface } from "node:readline";
 import { asBuffer } from "@etcd-ts/base";
 import { RequestError } from "@etcd-ts/client";
 import { CommandError, EXIT_ERROR } from "@etcd-ts/command-line";
-import { decodeKeyValue, type KeyValue } from "@etcd-ts/proto";
 import {
   type Cluster,
   EVERYTHING,
@@ -16,7 +15,8 @@ import {
   type Source,
   type SourceLine,
   type SourceRequest,
-} from "@etcd-ts/undo";
+} from "@etcd-ts/ops/undo";
+import { decodeKeyValue, type KeyValue } from "@etcd-ts/proto";
 import { etcdutlPath } from "./moved-to-etcdutl.ts";
 
 const SAMPLES_MAX = { keys: 1000, bytes: 16 * 1024 * 1024 };

@@ -1,4 +1,4 @@
-/** `undo [KEY]`: shows a plan of `@etcd-ts/undo`, and applies it after a confirmation. */
+/** `undo [KEY]`: shows a plan of `@etcd-ts/ops/undo`, and applies it after a confirmation. */
 
 import { errorText, RequestError, rawApi } from "@etcd-ts/client";
 import {
@@ -19,7 +19,7 @@ import {
   type Plan,
   planUndo,
   revisionsName,
-} from "@etcd-ts/undo";
+} from "@etcd-ts/ops/undo";
 import { nextLine } from "../input/lines.ts";
 import { quoted } from "../output/text.ts";
 import { action, type Session } from "../session/session.ts";

@@ -5,11 +5,12 @@ import { isIP } from "node:net";
 import { type ConnectionOptions, connect } from "node:tls";
 import { type Client, createHttpGet, rawApi, splitEndpoint } from "@etcd-ts/client";
 import { CommandError, EXIT_ERROR } from "@etcd-ts/command-line";
-import { type Certificate, Metrics, type ObserveOptions } from "@etcd-ts/doctor";
+import { Metrics } from "@etcd-ts/ops";
+import type { Certificate, ObserveOptions } from "@etcd-ts/ops/doctor";
 import { secureOptions, tlsOptions } from "./secure-options.ts";
 import type { Session } from "./session.ts";
 
-/** How `@etcd-ts/doctor` reaches the members with the flags of this session. */
+/** How `@etcd-ts/ops` reaches the members with the flags of this session. */
 export async function observerOf(session: Session, client: Client) {
   const secure = secureOptions(session);
   const endpoints = await session.endpoints();

@@ -11,9 +11,9 @@ import { buffer, json } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { asBuffer, humanBytes, keyString, SECOND, utf8String } from "@etcd-ts/base";
 import { command, Progress } from "@etcd-ts/command-line";
+import { inRange, type OnEvent, type SourceLine, type SourceRequest } from "@etcd-ts/ops/undo";
 import { decodeKeyValue } from "@etcd-ts/proto";
 import { decodeRecordKey, encodeRecordKey, TreeCursor } from "@etcd-ts/storage";
-import { inRange, type OnEvent, type SourceLine, type SourceRequest } from "@etcd-ts/undo";
 import { DatabaseFile } from "../file/database-file.ts";
 import { compactRevision, lastRevision, liveRevisions } from "../file/key-revisions.ts";
 

@@ -5,6 +5,8 @@
  * used. It prolongs commits and round trips, but not syncs, which another thread measures.
  */
 
+import type { Metrics } from "../members/metrics.ts";
+import { about, sentences, type Text, t } from "../text.ts";
 import {
   duration,
   eachMember,
@@ -14,8 +16,6 @@ import {
   type Rule,
   type Thresholds,
 } from "./cluster-view.ts";
-import type { Metrics } from "./metrics.ts";
-import { about, sentences, type Text, t } from "./text.ts";
 
 export const FSYNC = "etcd_disk_wal_fsync_duration_seconds";
 export const ROUND_TRIP = "etcd_network_peer_round_trip_time_seconds";

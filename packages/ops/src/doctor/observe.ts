@@ -6,7 +6,7 @@
 
 import { errorMessage } from "@etcd-ts/base";
 import type { Member } from "@etcd-ts/proto";
-import { compareHashes, type HashComparison } from "./hashes.ts";
+import { compareHashes, type HashComparison } from "../members/hashes.ts";
 import {
   callTo,
   get,
@@ -16,14 +16,14 @@ import {
   type Sample,
   takeSample,
   withTimeout,
-} from "./sample.ts";
-import { type Text, t, verbatim } from "./text.ts";
+} from "../members/sample.ts";
+import { type Text, t, verbatim } from "../text.ts";
 
 export interface ObserveOptions extends Observer {
   readonly endpoints: readonly string[];
   /** Also contacts the other members at their advertised URLs. Default: true. */
   readonly discover?: boolean;
-  /** Compares hashes, for which each member may read its whole database for a minute. Default: true. */
+  /** Compares hashes, for which each member reads its whole database. Default: true. */
   readonly hashes?: boolean;
   /** The time between the samples. Default: 5000. */
   readonly intervalMs?: number;
@@ -71,6 +71,7 @@ export const PROBE_PATH = "/livez?exclude=serializable_read";
 export const NOT_REQUESTED = t("not requested", "未要求检查");
 
 const PROBES = 25;
+/** A hash may take this much longer than other requests. */
 const HASH_MS = 60_000;
 
 /** Failures become part of the result. Rejects only if the signal aborts. */

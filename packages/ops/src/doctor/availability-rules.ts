@@ -1,8 +1,8 @@
 /** Rules about who is up, who leads, and whether the members are configured alike. */
 
 import { shellWord } from "@etcd-ts/base";
+import { clauses, sentences, t, verbatim } from "../text.ts";
 import { duration, eachMember, NO_LEADER, NO_METRICS, namesOf, peersOf, type Rule } from "./cluster-view.ts";
-import { clauses, sentences, t, verbatim } from "./text.ts";
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;

@@ -5,10 +5,10 @@
 
 import { ZERO } from "@etcd-ts/client/keyspace";
 import { ERRORS, EtcdError } from "@etcd-ts/proto";
+import { type Text, t } from "../text.ts";
 import type { Metrics } from "./metrics.ts";
 import { callTo, type Observer } from "./sample.ts";
 import type { Contact } from "./survey.ts";
-import { type Text, t } from "./text.ts";
 
 interface ComparedMember extends Contact {
   /** With them, the observer needs no permission to count all keys. */

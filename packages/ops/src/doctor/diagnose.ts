@@ -1,5 +1,6 @@
 /** Applies all rules to an observation. This is a pure function. */
 
+import { type Language, t } from "../text.ts";
 import { AVAILABILITY_RULES } from "./availability-rules.ts";
 import {
   ClusterView,
@@ -12,7 +13,6 @@ import {
 import { cpuDelayMs, FSYNC, LATENCY_RULES, meanMs, ROUND_TRIP } from "./latency-rules.ts";
 import { NOT_REQUESTED, type Observation } from "./observe.ts";
 import { STORAGE_RULES } from "./storage-rules.ts";
-import { type Language, t } from "./text.ts";
 
 const RULES = { ...AVAILABILITY_RULES, ...STORAGE_RULES, ...LATENCY_RULES };
 

@@ -1,6 +1,7 @@
 /** Rules about the integrity, the size and the backup of the data. */
 
 import { humanBytes, shellWord } from "@etcd-ts/base";
+import { clauses, sentences, type Text, t } from "../text.ts";
 import {
   type ClusterView,
   duration,
@@ -10,7 +11,6 @@ import {
   type Problem,
   type Rule,
 } from "./cluster-view.ts";
-import { clauses, sentences, type Text, t } from "./text.ts";
 
 const HOUR_MS = 3_600_000;
 const NO_QUOTA = t("the quota is unknown or disabled", "配额未知或未启用");

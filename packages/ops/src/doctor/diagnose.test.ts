@@ -5,7 +5,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { diagnose, FINDING_IDS, Metrics, type Observation } from "./index.ts";
+import { Metrics } from "../members/metrics.ts";
+import { diagnose, FINDING_IDS, type Observation } from "./index.ts";
 import { FSYNC, ROUND_TRIP } from "./latency-rules.ts";
 import { NOT_REQUESTED } from "./observe.ts";
 
@@ -228,7 +229,7 @@ test("metrics are filtered, summed, subtracted and interpolated", () => {
 });
 
 test("the guide lists every finding", () => {
-  const guide = readFileSync(new URL("../../../docs/guides/doctor.md", import.meta.url), "utf8");
+  const guide = readFileSync(new URL("../../../../docs/guides/doctor.md", import.meta.url), "utf8");
   for (const id of FINDING_IDS) assert.ok(guide.includes(`| \`${id}\` |`), id);
 });
 

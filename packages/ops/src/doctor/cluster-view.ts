@@ -2,11 +2,11 @@
 
 import { formatMilliseconds, shellWord } from "@etcd-ts/base";
 import type { Member } from "@etcd-ts/proto";
-import type { Metrics } from "./metrics.ts";
+import type { Metrics } from "../members/metrics.ts";
+import { type MemberReport, stateOf } from "../members/sample.ts";
+import { type Condition, conditionOf, isWorking, lacksEntries, quorumOf } from "../members/survey.ts";
+import { about, type Text, t, verbatim } from "../text.ts";
 import type { EndpointObservation, Observation } from "./observe.ts";
-import { type MemberReport, stateOf } from "./sample.ts";
-import { type Condition, conditionOf, isWorking, lacksEntries, quorumOf } from "./survey.ts";
-import { about, type Text, t, verbatim } from "./text.ts";
 
 /** In milliseconds. The first three are those of upstream's alerting rules. */
 export const DEFAULT_THRESHOLDS = { fsync: 500, commit: 250, network: 150, cpu: 50, backup: 60_000 };
