@@ -58,8 +58,8 @@ interface Health {
   servedMs: number;
   isChecking: boolean;
   /** Whether the last probe failed. */
-  isSick: boolean;
-  /** The new connections that were no better. */
+  isUnhealthy: boolean;
+  /** How many new connections were no better. */
   reconnects: number;
   reconnectAtMs: number;
 }
@@ -113,7 +113,7 @@ export class MemberMonitor {
     this.readers.set(reader, key);
     const isServed = await waitFor(read, this.intervalMs * SHARING_WAIT_MAX, signal, this.client.closed);
     this.readers.delete(reader);
-    if (isServed) return await read;
+    if (isServed) return read;
     await this.outage.waitForEnd(signal);
     return undefined;
   }
@@ -146,7 +146,7 @@ export class MemberMonitor {
   }
 
   private isDue(link: Link): boolean {
-    const { checkedMs, isChecking, isSick } = this.healthOf(link);
+    const { checkedMs, isChecking, isUnhealthy } = this.healthOf(link);
     const now = nowMs();
     if (isChecking || now - checkedMs < this.timeoutMsMin) return false;
     const isActive = this.client.pool.isActive(link);
@@ -154,7 +154,7 @@ export class MemberMonitor {
     if (link.isSuspect || (this.probesAll && isActive)) return true;
     for (const { kind, startMs } of link.calls) {
       if (kind === "pinned") continue;
-      if (isSick || now - Math.max(checkedMs, startMs) >= this.intervalMs) return true;
+      if (isUnhealthy || now - Math.max(checkedMs, startMs) >= this.intervalMs) return true;
       if (kind !== "stream" && startMs > checkedMs && now - startMs >= this.timeoutMs) return true;
     }
     return false;
@@ -168,17 +168,23 @@ export class MemberMonitor {
     link.isSuspect = false;
     if (pool.isActive(link) || pool.endpoints.includes(link.endpoint)) {
       const verdict = await this.probe(link);
-      const others = health.isSick && this.tryOthers(link);
-      // Unreachable endpoints must not delay the probe that finds this member's new leader.
-      const skipsOthers = verdict === "rejected" && this.outage.isOngoing;
-      const isBetter =
-        health.isSick && ((!skipsOthers && (await others)) || (await this.tryAgain(link, verdict)));
+      let hasAlternative = false;
+      if (health.isUnhealthy) {
+        const failover = this.failOver(link);
+        // Unreachable endpoints must not delay the probe that finds this member's new leader.
+        if (verdict !== "rejected" || !this.outage.isOngoing) hasAlternative = await failover;
+        if (!hasAlternative) hasAlternative = await this.reconnect(link, verdict);
+      }
       const servesNow = (other: Link) => this.healthOf(other).servedMs >= health.checkedMs;
-      if (verdict === "timeout" && !isBetter && !pool.links.some(servesNow)) {
+      if (verdict === "timeout" && !hasAlternative && !pool.links.some(servesNow)) {
         if (this.timeoutMs === this.intervalMs) await this.maybeLogIn(link);
         this.timeoutMs = Math.min(2 * this.timeoutMs, this.intervalMs);
       }
-    } else if (link.hasMovableCalls && (await this.findOther(link))) link.moveCalls(); // it was removed
+    } else if (link.hasMovableCalls) {
+      // The endpoint was removed from the pool.
+      const other = await this.findOther(link);
+      if (other) link.moveCalls();
+    }
     health.isChecking = false;
   }
 
@@ -187,19 +193,19 @@ export class MemberMonitor {
    * cluster may never reach that index, and rejects nothing that would cause a login.
    */
   private async maybeLogIn(link: Link): Promise<void> {
-    const { client } = this;
-    if (!client.token || client.closed.aborted) return;
-    if ((await new LinkProbe(link).run(undefined, this.timeoutMsMin)) === "served")
-      client.logIn().catch(noop);
+    if (!this.client.token || this.client.closed.aborted) return;
+    const anonymous = await new LinkProbe(link).run(undefined, this.timeoutMsMin);
+    if (anonymous === "served") this.client.logIn().catch(noop);
   }
 
-  /** Returns true if another endpoint has served a probe. */
-  private async tryOthers(link: Link): Promise<boolean> {
+  /** Returns true if another endpoint has served a probe. Calls move if the link fails again. */
+  private async failOver(link: Link): Promise<boolean> {
     const { pool } = this.client;
     if (link.endpoint !== pool.current && !link.hasMovableCalls && !this.outage.isOngoing) return false;
     const other = await this.findOther(link);
     if (other === undefined) return false;
-    if (await this.failsAgain(link)) {
+    const hasFailedAgain = await this.failsAgain(link);
+    if (hasFailedAgain) {
       pool.select(other.endpoint);
       link.moveCalls();
     }
@@ -221,8 +227,8 @@ export class MemberMonitor {
     return undefined;
   }
 
-  /** Tries a new connection to the same endpoint. Returns true if it has replaced the link. */
-  private async tryAgain(link: Link, verdict: Verdict): Promise<boolean> {
+  /** Probes a new connection to the same endpoint. Returns true if it has replaced the link. */
+  private async reconnect(link: Link, verdict: Verdict): Promise<boolean> {
     const { pool, closed } = this.client;
     const health = this.healthOf(link);
     // A channel that cannot connect keeps trying by itself.
@@ -234,9 +240,9 @@ export class MemberMonitor {
     const isFutile = isLeaderless && pool.endpoints.length >= MEMBER_LIST_LENGTH_MIN;
     if (isFutile && this.outage.durationMs < backoffMs(0, pauseMsMax, pauseMsMax)) return false;
     // A round-robin balancer can choose the same member every time, but not for two at once.
-    // If that has not helped twice, the whole cluster is probably sick.
-    const count = !isFutile && (health.reconnects === 1 || health.reconnects === 2) ? 2 : 1;
-    const candidates = Array.from({ length: count }, () => pool.another(link) ?? []).flat();
+    // If that has not helped twice, the whole cluster is probably unhealthy.
+    const opensTwo = !isFutile && (health.reconnects === 1 || health.reconnects === 2);
+    const candidates = (opensTwo ? [link, link] : [link]).flatMap((it) => pool.another(it) ?? []);
     if (candidates.length === 0) return false;
     const closeAllBut = (kept?: Link) => candidates.filter((it) => it !== kept).map((it) => it.close());
     const unsubscribe = onAbort(closed, () => closeAllBut());
@@ -244,11 +250,11 @@ export class MemberMonitor {
     const served = probes.map(async (it) => ((await it)[1] === "served" ? it : Promise.reject()));
     const [fresh, freshVerdict] = await Promise.any(served).catch(() => probes[0]!);
     closeAllBut(fresh);
+    let isBetter = false;
+    if (freshVerdict === "served") isBetter = await this.failsAgain(link);
     // Without a quorum, a live connection is still better than a dead one: it serves local reads.
-    const isBetter =
-      freshVerdict === "served"
-        ? await this.failsAgain(link)
-        : freshVerdict === "rejected" && verdict === "timeout" && (await this.echo(link)) === "silent";
+    else if (freshVerdict === "rejected" && verdict === "timeout")
+      isBetter = (await this.echo(link)) === "silent";
     unsubscribe();
     if (isBetter && !closed.aborted) {
       pool.activate(fresh);
@@ -258,7 +264,8 @@ export class MemberMonitor {
     }
     fresh.close();
     const pauseMsMin = isFutile ? pauseMsMax : this.timeoutMsMin;
-    health.reconnectAtMs = nowMs() + backoffMs(health.reconnects++, pauseMsMin, pauseMsMax);
+    health.reconnectAtMs = nowMs() + backoffMs(health.reconnects, pauseMsMin, pauseMsMax);
+    health.reconnects++;
     return false;
   }
 
@@ -267,16 +274,19 @@ export class MemberMonitor {
    */
   private async failsAgain(link: Link): Promise<boolean> {
     const [verdict, echo] = await Promise.all([this.probe(link), this.echo(link)]);
-    if (verdict !== "timeout") return this.healthOf(link).isSick;
-    if (echo !== "busy") this.movesMs.push(nowMs());
-    return echo !== "busy";
+    if (verdict !== "timeout") return this.healthOf(link).isUnhealthy;
+    if (echo === "busy") return false;
+    this.movesMs.push(nowMs());
+    return true;
   }
 
   private async echo(link: Link): Promise<"responds" | "busy" | "silent"> {
     if (this.client.closed.aborted) return "silent";
-    const before = link.channel.bytesReceived ?? 0;
-    if (await this.healthOf(link).probe.responds(this.timeoutMs)) return "responds";
-    return (link.channel.bytesReceived ?? 0) - before >= BUSY_BYTES ? "busy" : "silent";
+    const received = () => link.channel.bytesReceived ?? 0;
+    const before = received();
+    const responds = await this.healthOf(link).probe.responds(this.timeoutMs);
+    if (responds) return "responds";
+    return received() - before >= BUSY_BYTES ? "busy" : "silent";
   }
 
   private async probe(link: Link): Promise<Verdict> {
@@ -285,8 +295,8 @@ export class MemberMonitor {
     const health = this.healthOf(link);
     const startMs = nowMs();
     const verdict = await health.probe.run(token, this.timeoutMs, this.headerRequest(startMs));
-    health.isSick = verdict !== "served" && verdict !== "unknown";
-    if (verdict !== "unknown") link.hasFailed = health.isSick;
+    health.isUnhealthy = verdict !== "served" && verdict !== "unknown";
+    if (verdict !== "unknown") link.hasFailed = health.isUnhealthy;
     if (verdict === "rejected") this.outage.onRejected(link.endpoint);
     if (verdict === "served") {
       this.outage.onServed();
@@ -299,7 +309,7 @@ export class MemberMonitor {
       this.timeoutMs = Math.min(Math.max(timeoutMs, floorMs), this.intervalMs);
     }
     if (this.probesAll && !closed.aborted)
-      this.onHealthy?.(pool.endpoints.filter((endpoint) => !this.healthOf(pool.link(endpoint)).isSick));
+      this.onHealthy?.(pool.endpoints.filter((endpoint) => !this.healthOf(pool.link(endpoint)).isUnhealthy));
     return verdict;
   }
 
@@ -324,7 +334,7 @@ export class MemberMonitor {
         checkedMs: never,
         servedMs: never,
         isChecking: false,
-        isSick: false,
+        isUnhealthy: false,
         reconnects: 0,
         reconnectAtMs: never,
       };
@@ -334,6 +344,6 @@ export class MemberMonitor {
   }
 }
 
-function isInUse({ calls, isSuspect }: Link): boolean {
-  return calls.size > 0 || isSuspect;
+function isInUse(link: Link): boolean {
+  return link.calls.size > 0 || link.isSuspect;
 }
