@@ -15,3 +15,4 @@ export {
   type SurveyResult,
   survey,
 } from "./members/survey.ts";
+export { FIRST_PAGE_KEYS, nextPageKeys, readPages } from "./read-pages.ts";

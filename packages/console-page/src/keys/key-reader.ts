@@ -5,6 +5,7 @@
 
 import { keyString } from "@etcd-ts/base";
 import type { RawApi } from "@etcd-ts/client/raw";
+import { FIRST_PAGE_KEYS, nextPageKeys, readPages } from "@etcd-ts/ops";
 import { decodeKeyValue, type KeyValue, type RangeRequest, SortOrder, SortTarget } from "@etcd-ts/proto";
 import { childPrefix, END, encodeSpan, intersect, type Key, keySpan, prefixSpan, type Span } from "./key.ts";
 
@@ -14,9 +15,7 @@ export interface Child {
   count: number;
 }
 
-const PAGE_BYTES = 1_000_000;
-/** Bounds the page in which small values are followed by large ones. */
-const PAGE_KEYS_MAX = 1000;
+const PAGE_SIZE = { bytes: 1_000_000, keysMax: 1000 };
 /** After a large prefix, the next one is probably large too, and its keys would be discarded. */
 const PROBE_KEYS = 8;
 const LIST_KEYS_MAX = 256;
@@ -74,14 +73,10 @@ export class KeyReader {
 
   /** Yields pages of about a megabyte, as far as the previous page predicts the next. */
   async *scan(span: Span, keysOnly = false): AsyncGenerator<KeyValue[]> {
-    for (let [from, to] of intersect(this.readable, span)) {
-      for (let limit = PROBE_KEYS; ; ) {
-        const { pairs, more } = await this.read([from, to], { limit, keysOnly });
-        yield pairs;
-        if (!more) break;
-        from = `${keyString(pairs.at(-1)!.key)}\0`;
-        limit = nextLimit(limit, pairs);
-      }
+    for (const part of intersect(this.readable, span)) {
+      const read = ({ key, limit }: { key: Uint8Array; limit: number }) =>
+        this.range([keyString(key), part[1]], { limit, keysOnly });
+      for await (const { pairs } of readPages(encodeSpan(part).key, PAGE_SIZE, read)) yield pairs;
     }
   }
 
@@ -92,7 +87,7 @@ export class KeyReader {
   async *lookup(unsorted: readonly Key[], keysOnly = false): AsyncGenerator<KeyValue[]> {
     for (const [from, to] of this.readable) {
       const keys = unsorted.filter((key) => from <= key && key < to).sort();
-      for (let next = 0, limit = PROBE_KEYS; next < keys.length; ) {
+      for (let next = 0, limit = FIRST_PAGE_KEYS; next < keys.length; ) {
         const wanted = keys.slice(next, next + limit);
         const span = [wanted[0]!, `${wanted.at(-1)}\0`] as const;
         const { pairs, more } = await this.read(span, { limit: wanted.length, keysOnly });
@@ -101,7 +96,7 @@ export class KeyReader {
         const last = more ? keyString(pairs.at(-1)!.key) : END;
         const covered = wanted.filter((key) => key <= last).length;
         next += covered;
-        limit = Math.min(more ? covered : PAGE_KEYS_MAX, nextLimit(limit, pairs));
+        limit = Math.min(more ? covered : PAGE_SIZE.keysMax, nextPageKeys(limit, pairs, PAGE_SIZE));
       }
     }
   }
@@ -137,14 +132,14 @@ export class KeyReader {
   }
 
   private async read(span: Span, fields: Partial<RangeRequest>) {
-    const request = { ...encodeSpan(span), revision: this.revision, serializable: true, ...fields };
-    const { header, kvs, count, more } = await this.kv.range(request, { signal: this.signal });
-    this.revision ||= header!.revision;
+    const { kvs, count, more } = await this.range(span, fields);
     return { pairs: kvs.map((kv) => decodeKeyValue(kv)), count, more };
   }
-}
 
-function nextLimit(limit: number, pairs: readonly KeyValue[]): number {
-  const bytes = pairs.reduce((sum, { key, value }) => sum + key.length + value.length, 1);
-  return Math.min(4 * limit, PAGE_KEYS_MAX, Math.ceil((limit * PAGE_BYTES) / bytes));
+  private async range(span: Span, fields: Partial<RangeRequest>) {
+    const request = { ...encodeSpan(span), revision: this.revision, serializable: true, ...fields };
+    const response = await this.kv.range(request, { signal: this.signal });
+    this.revision ||= response.header!.revision;
+    return response;
+  }
 }

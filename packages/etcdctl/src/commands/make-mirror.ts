@@ -13,6 +13,7 @@ import {
   Progress,
   type ValuesOf,
 } from "@etcd-ts/command-line";
+import { readPages } from "@etcd-ts/ops";
 import {
   createDeleteRangeRequest,
   createPutRequest,
@@ -30,7 +31,7 @@ import { BufferedWatch } from "../session/buffered-watch.ts";
 import { action, Session } from "../session/session.ts";
 import { badArguments, keyRange } from "./arguments.ts";
 
-const PAGE_KEYS = 1000;
+const PAGE_SIZE = { bytes: 4_000_000, keysMax: 1000 };
 const REPORT_MS = 30_000;
 
 export const MIRROR_FLAGS = {
@@ -156,22 +157,20 @@ class Mirror {
   /** Copies all keys at one revision. Returns the revision. */
   private async copyBase(): Promise<number> {
     const range = keyRange([this.prefix], { prefix: true, fromKey: false });
-    let { key } = range;
     let revision = 0;
     let total = 0;
-    for (;;) {
-      const request = { ...range, key, revision, limit: PAGE_KEYS };
-      const { header, kvs, more, count } = await call(this.source, KVService.methods.range, request);
+    const pages = readPages(range.key, PAGE_SIZE, (page) =>
+      call(this.source, KVService.methods.range, { ...range, ...page, revision }),
+    );
+    for await (const { header, pairs, count } of pages) {
       revision ||= header?.revision ?? 0;
       total ||= count;
-      const keyValues = kvs.map((keyValue) => decodeKeyValue(keyValue));
-      for (const keyValue of keyValues) {
+      for (const keyValue of pairs) {
         await this.commit([this.operation(EventType.PUT, keyValue)]);
         this.progress.show(this.copied, total);
       }
-      if (!more) return revision;
-      key = Buffer.concat([keyValues.at(-1)!.key, Uint8Array.of(0)]);
     }
+    return revision;
   }
 
   /** Writes the changes of a revision in one txn, or in several if they exceed its limit. */

@@ -1,17 +1,16 @@
 /** Space by prefix, from the member's own scan or, on upstream, from reading the keys. */
 
-import { concatBytes } from "@etcd-ts/base";
 import { prefixEnd, ZERO } from "@etcd-ts/client/keyspace";
 import type { CallOptions, RawApi } from "@etcd-ts/client/raw";
 import {
   Code,
   DEFAULT_PREFIXES,
-  decodeKeyValue,
   EtcdError,
   type PrefixesRequest,
   PrefixTable,
   type PrefixUsage,
 } from "@etcd-ts/proto";
+import { readPages } from "../read-pages.ts";
 
 export interface Space {
   /** Largest first. */
@@ -26,8 +25,7 @@ export interface Space {
   readonly keysUnread: number;
 }
 
-const PAGE_BYTES = 4_000_000;
-const PAGE_KEYS_MAX = 1000;
+const PAGE_SIZE = { bytes: 4_000_000, keysMax: 1000 };
 
 /**
  * By default, returns the 20 largest prefixes of depth 2. On upstream it downloads at most
@@ -60,33 +58,20 @@ async function readKeys(
 ): Promise<Space> {
   const table = new PrefixTable(request);
   const { prefix } = request;
-  const range = {
-    key: prefix.length > 0 ? prefix : ZERO,
-    rangeEnd: prefixEnd(prefix),
-    revision: 0,
-    serializable: true,
-  };
-  for (let left = keysMax, limit = 8; ; ) {
-    const { header, kvs, count, more } = await raw.kv.range({ ...range, limit: Math.min(limit, left) }, call);
+  const range = { rangeEnd: prefixEnd(prefix), revision: 0, serializable: true };
+  let keysLeft = keysMax;
+  let keysUnread = 0;
+  const pages = readPages(prefix.length > 0 ? prefix : ZERO, PAGE_SIZE, ({ key, limit }) =>
+    raw.kv.range({ ...range, key, limit: Math.min(limit, keysLeft) }, call),
+  );
+  for await (const { header, kvs, pairs, count } of pages) {
     range.revision ||= header!.revision;
-    for (const kv of kvs) table.add(decodeKeyValue(kv).key, kv.length, true);
-    left -= kvs.length;
-    if (!more || left <= 0) {
-      const result = table.result();
-      const approximate = result.approximate || more;
-      return {
-        ...result,
-        approximate,
-        revision: range.revision,
-        hasHistory: false,
-        keysUnread: count - kvs.length,
-      };
-    }
-    range.key = concatBytes([decodeKeyValue(kvs.at(-1)!).key, ZERO]);
-    limit = Math.min(
-      2 * limit,
-      PAGE_KEYS_MAX,
-      Math.ceil(PAGE_BYTES / Math.max(...kvs.map((kv) => kv.length))),
-    );
+    for (const [i, { key }] of pairs.entries()) table.add(key, kvs[i]!.length, true);
+    keysLeft -= pairs.length;
+    keysUnread = count - pairs.length;
+    if (keysLeft <= 0) break;
   }
+  const result = table.result();
+  const approximate = result.approximate || keysUnread > 0;
+  return { ...result, approximate, revision: range.revision, hasHistory: false, keysUnread };
 }

@@ -4,6 +4,7 @@ import { compareBytes, concatBytes, equalBytes } from "@etcd-ts/base";
 import { ZERO } from "@etcd-ts/client/keyspace";
 import type { RawApi } from "@etcd-ts/client/raw";
 import { decodeEvent, decodeKeyValue, EventType, FilterType, type KeyValue } from "@etcd-ts/proto";
+import { FIRST_PAGE_KEYS, nextPageKeys } from "../read-pages.ts";
 
 export interface Cluster {
   readonly raw: RawApi;
@@ -22,9 +23,7 @@ export interface Range {
 export type OnEvent = (key: Uint8Array, revision: number, isDelete: boolean) => void;
 
 export const EVERYTHING: Range = { key: ZERO, rangeEnd: ZERO };
-const PAGE_BYTES = 4_000_000;
-const PAGE_KEYS_MIN = 8;
-const PAGE_KEYS_MAX = 2000;
+const PAGE_SIZE = { bytes: 4_000_000, keysMax: 2000 };
 const PROGRESS_MS = 100;
 const SILENCE_MS = { range: 3000, everything: 60_000 };
 
@@ -48,20 +47,19 @@ export async function* readKeys(
   revision: number,
   wanted?: readonly Uint8Array[],
 ) {
-  for (let limit = PAGE_KEYS_MIN, next = 0; ; ) {
+  for (let limit = FIRST_PAGE_KEYS, next = 0; ; ) {
     const { kvs, more } = await cluster.raw.kv.range({ key, rangeEnd, revision, limit }, cluster.options);
     const page: KeyValue[] = kvs.map((kv) => decodeKeyValue(kv));
     yield* page;
     if (!more) return;
     key = concatBytes([page.at(-1)!.key, ZERO]);
-    const largest = Math.max(...kvs.map((kv) => kv.length));
-    limit = Math.min(2 * limit, PAGE_KEYS_MAX, Math.ceil(PAGE_BYTES / largest));
+    limit = nextPageKeys(limit, page, PAGE_SIZE);
     if (!wanted) continue;
     const first = next;
     while (next < wanted.length && compareBytes(wanted[next]!, key) < 0) next++;
     if (next === wanted.length) return;
     key = wanted[next]!;
-    limit = Math.min(limit, Math.max(PAGE_KEYS_MIN, 2 * (next - first)));
+    limit = Math.min(limit, Math.max(FIRST_PAGE_KEYS, 2 * (next - first)));
   }
 }
 
