@@ -81,8 +81,15 @@ for (const [server, program] of Object.entries(SERVERS))
       await putAll(etcd, "again newer plain put untouched");
       await etcd.put("/app/leased", "old", { lease });
       await etcd.put("/app/lost", "old", { lease: lost });
-      const txn = etcd.txn().put("/app/put", "wrong").put("/app/added", "wrong");
-      for (const name of ["again", "newer", "plain", "leased", "lost"]) txn.delete(`/app/${name}`);
+      const txn = etcd
+        .txn()
+        .put("/app/put", "wrong")
+        .put("/app/added", "wrong")
+        .delete("/app/again")
+        .delete("/app/newer")
+        .delete("/app/plain")
+        .delete("/app/leased")
+        .delete("/app/lost");
       const flag = `--revision=${(await txn.commit()).revision}`;
       await putAll(etcd, "again newer untouched", "new");
       await etcd.delete("/app/again");
