@@ -1,5 +1,6 @@
 /** The web console's list of keys: its orders, the writes of many keys, and earlier revisions. */
 import assert from "node:assert/strict";
+import type { Transaction } from "@etcd-ts/client";
 import { test } from "node:test";
 import { withoutUpstream } from "@etcd-ts/harness";
 import { ConsolePage, consoleUrl, runScenarios, startCluster, withoutChromium } from "./console-browser.ts";
@@ -20,8 +21,8 @@ const numbered = (stem: string, count: number) => Array.from({ length: count }, 
 async function putAll(etcd: Etcd, keys: readonly string[]): Promise<void> {
   const commits = [];
   for (let i = 0; i < keys.length; i += OPS_MAX) {
-    const txn = etcd.txn();
-    for (const key of keys.slice(i, i + OPS_MAX)) txn.put(key, "v");
+    let txn: Transaction<string, unknown[]> = etcd.txn();
+    for (const key of keys.slice(i, i + OPS_MAX)) txn = txn.put(key, "v");
     commits.push(txn.commit());
   }
   await Promise.all(commits);

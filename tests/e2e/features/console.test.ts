@@ -4,6 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
+import type { Transaction } from "@etcd-ts/client";
 import { test } from "node:test";
 import { eventually, withoutUpstream } from "@etcd-ts/harness";
 import { AlarmAction, AlarmType } from "@etcd-ts/proto";
@@ -37,8 +38,8 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
   async "the tree has counts and pages, and follows the URL and what is typed"({ ui, etcd }) {
     await ui.shows("No keys here");
     for (const hundreds of [1, 2, 3]) {
-      const txn = etcd.txn();
-      for (let i = 0; i < 100; i++) txn.put(`/app/jobs/${100 * hundreds + i}`, i === 7 ? "a Needle" : "hay");
+      let txn: Transaction<string, unknown[]> = etcd.txn();
+      for (let i = 0; i < 100; i++) txn = txn.put(`/app/jobs/${100 * hundreds + i}`, i === 7 ? "a Needle" : "hay");
       await txn.commit();
     }
     await etcd.txn().put("/app/name", "shop").put("/app/needles/1", "").put("top", "").commit();

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import { utf8Bytes, utf8String } from "@etcd-ts/base";
-import { AlarmAction, AlarmType, createClient, type Etcd } from "@etcd-ts/client";
+import { AlarmAction, AlarmType, createClient, type Etcd, type Transaction } from "@etcd-ts/client";
 import {
   LONG_TIMEOUTS,
   Member,
@@ -125,8 +125,8 @@ for (const [server, program] of Object.entries(SERVERS))
     test("several revisions are undone together, without the writes of others between them", async (t) => {
       const { etcd, undo } = await start(t, program);
       await putAll(etcd, "a1 a2 gone shared");
-      const between = etcd.txn();
-      for (let i = 0; i < 100; i++) between.put(`/app/m${i}`, "");
+      let between: Transaction<string, unknown[]> = etcd.txn();
+      for (let i = 0; i < 100; i++) between = between.put(`/app/m${i}`, "");
       const base = (await between.commit()).revision;
       const before = await contents(etcd);
       const rename = async (from: string, to: string) =>
@@ -391,8 +391,8 @@ for (const [server, source] of [
     const sessions = await Promise.all(Array.from({ length: 20 }, () => etcd.session({ ttlSeconds: 30 })));
     const name = (i: number) => String(i).padStart(6, "0");
     for (let i = 0; i < KEYS; ) {
-      const txn = etcd.txn();
-      do txn.put(`/app/${name(i)}`, name(i).repeat(16), i % 10 ? {} : { lease: sessions[(i / 10) % 20]! });
+      let txn: Transaction<string, unknown[]> = etcd.txn();
+      do txn = txn.put(`/app/${name(i)}`, name(i).repeat(16), i % 10 ? {} : { lease: sessions[(i / 10) % 20]! });
       while (++i % 100 !== 0);
       await txn.commit();
     }

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { createClient } from "@etcd-ts/client";
+import { createClient, type Transaction } from "@etcd-ts/client";
 import { CertificateDirectory, Cluster, eventually, Member, ours } from "@etcd-ts/harness";
 import { TestAuthority } from "@etcd-ts/transport/testing";
 import { listen, PUT, send } from "../../fixtures/console-requests.ts";
@@ -82,8 +82,8 @@ test("hostile keys and values are shown, never run, and saved byte for byte", { 
 
 test("a restricted user receives nothing about other keys, not even a count", { skip }, async (t) => {
   const { etcd, member } = await startCluster(t, { ...SINGLE, hasAuth: true });
-  const txn = etcd.txn().put("/team/a/1", "x").put("/team/a/2", "x").put("/team/c/1", "x");
-  for (let i = 0; i < 40; i++) txn.put(`/team/b/hidden${i}`, "x hidden").put(`hidden/${i}`, "x");
+  let txn: Transaction<string, unknown[]> = etcd.txn().put("/team/a/1", "x").put("/team/a/2", "x").put("/team/c/1", "x");
+  for (let i = 0; i < 40; i++) txn = txn.put(`/team/b/hidden${i}`, "x hidden").put(`hidden/${i}`, "x");
   await txn.commit();
   await etcd.auth.addRole("team");
   await etcd.auth.grantPermission("team", "readwrite", { prefix: "/team/a/" });

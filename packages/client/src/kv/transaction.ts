@@ -83,6 +83,9 @@ const ENTRY: Rule = [
  * ```ts
  * const result = await etcd.txn().ifAbsent("a").put("a", "1").else((t) => t.get("a")).commit();
  * if (!result.succeeded) console.log(result.results[0]?.value);
+ *
+ * let batch: Transaction<string, unknown[]> = etcd.txn();
+ * for (const key of keys) batch = batch.delete(key);
  * ```
  */
 export class Transaction<V, Success extends unknown[] = [], Failure extends unknown[] = []> {
