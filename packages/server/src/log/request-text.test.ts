@@ -7,12 +7,15 @@ import {
   createRangeRequest,
   createTxnRequest,
   encodeAuthUserAddRequest,
+  encodeLeaseGrantRequest,
+  encodeLeaseRevokeRequest,
   encodePutRequest,
   encodeRangeRequest,
   encodeTxnRequest,
+  RaftRequestField,
   type RequestOp,
 } from "@etcd-ts/proto";
-import { requestText } from "./request-text.ts";
+import { entryText, requestText } from "./request-text.ts";
 
 const key = Uint8Array.of(0x61, 0xe4, 0x00, 0x22, 0x0a);
 
@@ -35,6 +38,20 @@ test("a logged range shows only non-default fields", () => {
   assert.equal(
     requestText("etcdserverpb.RangeRequest", encodeRangeRequest(range)),
     'key:"a" limit:5 sort_order:DESCEND sort_target:VALUE keys_only:true',
+  );
+});
+
+test("a logged lease grant or revocation shows the exact ID", () => {
+  const textOf = (field: number, body: Uint8Array) =>
+    entryText(Uint8Array.of((field << 3) | 2, body.length, ...body));
+  const id = 0x694d_9b6a_41f8_3efdn;
+  assert.equal(
+    textOf(RaftRequestField.leaseGrant, encodeLeaseGrantRequest({ id, ttl: 60 })),
+    "header:<> lease_grant:<ttl:60-second id:694d9b6a41f83efd>",
+  );
+  assert.equal(
+    textOf(RaftRequestField.leaseRevoke, encodeLeaseRevokeRequest({ id })),
+    "header:<> lease_revoke:<id:694d9b6a41f83efd>",
   );
 });
 

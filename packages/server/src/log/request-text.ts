@@ -13,7 +13,7 @@ import {
   RaftRequestField,
 } from "@etcd-ts/proto";
 import { REQUEST_TEXT_CHARACTERS } from "../limits.ts";
-import { bytesFields, numberField, type WireValue, wireFields } from "./wire-fields.ts";
+import { bytesFields, int64Field, type WireValue, wireFields } from "./wire-fields.ts";
 
 const PUT = "etcdserverpb.PutRequest";
 const TXN = "etcdserverpb.TxnRequest";
@@ -85,12 +85,12 @@ class RequestPrinter {
       case RaftRequestField.leaseGrant: {
         const fields = wireFields(body);
         return () => {
-          this.text += `ttl:${numberField(fields, 1)}-second id:${leaseText(numberField(fields, 2))}`;
+          this.text += `ttl:${int64Field(fields, 1)}-second id:${leaseText(int64Field(fields, 2))}`;
         };
       }
       case RaftRequestField.leaseRevoke:
         return () => {
-          this.text += `id:${leaseText(numberField(wireFields(body), 1))}`;
+          this.text += `id:${leaseText(int64Field(wireFields(body), 1))}`;
         };
       default:
         return undefined;
@@ -172,8 +172,8 @@ function isDefault({ type }: FieldDescriptor, value: WireValue): boolean {
   return typeof value === "bigint" ? value === 0n : value.length === 0 && type !== "message";
 }
 
-function leaseText(id: number): string {
-  return BigInt.asUintN(64, BigInt(id)).toString(16).padStart(16, "0");
+function leaseText(id: bigint): string {
+  return BigInt.asUintN(64, id).toString(16).padStart(16, "0");
 }
 
 function scalarText(type: FieldDescriptor["type"], typeName: string | undefined, value: bigint): string {

@@ -47,10 +47,15 @@ export function firstBytesField(bytes: Uint8Array, number: number): Uint8Array |
   return first;
 }
 
-/** The value of a number field; 0 if it is absent. */
-export function numberField(fields: WireFields, number: number): number {
+/** The exact value of an `int64` field; 0 if it is absent. */
+export function int64Field(fields: WireFields, number: number): bigint {
   const value = fields.get(number)?.at(-1);
-  return typeof value === "bigint" ? Number(BigInt.asIntN(64, value)) : 0;
+  return typeof value === "bigint" ? BigInt.asIntN(64, value) : 0n;
+}
+
+/** The value of a count or a revision; 0 if it is absent. An ID needs {@link int64Field}. */
+export function numberField(fields: WireFields, number: number): number {
+  return Number(int64Field(fields, number));
 }
 
 /** The values of a field of bytes. */
