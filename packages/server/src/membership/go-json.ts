@@ -21,22 +21,21 @@ export function goJsonStrings(texts: readonly string[] | null): string {
  * Parses JSON that can contain integers above 2^53. An integer of more than 15 digits becomes a
  * `bigint`; everything else is parsed by `JSON.parse`.
  *
- * The first alternative of the pattern skips strings, so that only numbers outside of strings are
- * changed.
+ * `JSON.parse` would round such an integer, so it gets each number's index in a list instead.
  */
 export function parseGoJson(text: string): unknown {
-  const quoted = text.replace(/"(?:[^"\\]|\\.)*"|-?\d{16,}(?![\d.eE])/g, (token) =>
-    token.startsWith('"') ? token : `"${BIGINT_MARK}${token}"`,
-  );
-  return JSON.parse(quoted, (_key, value: unknown) =>
-    typeof value === "string" && value.startsWith(BIGINT_MARK)
-      ? BigInt(value.slice(BIGINT_MARK.length))
-      : value,
-  );
+  const numbers: (number | bigint)[] = [];
+  const indexed = text.replace(STRING_OR_NUMBER, (token) => {
+    if (token.startsWith('"')) return token;
+    numbers.push(/^-?\d{16,}$/.test(token) ? BigInt(token) : Number(token));
+    // The spaces keep a malformed number such as 05 malformed.
+    return ` ${numbers.length - 1} `;
+  });
+  return JSON.parse(indexed, (_key, value: unknown) => (typeof value === "number" ? numbers[value] : value));
 }
 
-/** A private-use character, with which no text of upstream begins. */
-const BIGINT_MARK = "\u{f0000}";
+/** Strings match too, so that the digits in them are skipped. */
+const STRING_OR_NUMBER = /"(?:[^"\\]|\\.)*"|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/g;
 
 /** Converts an integer of parsed JSON to a 64-bit id. Undefined if it is not one. */
 export function idOf(value: unknown): bigint | undefined {

@@ -45,6 +45,11 @@ test("a long digit sequence inside a JSON string stays a string", () => {
   });
 });
 
+test("no name is mistaken for an ID", () => {
+  for (const name of ["\u{f0000}a", "\u{f0000}1", '","id":12345678901234567890'])
+    assert.deepEqual(decodeMemberRecord(encodeMemberRecord({ ...published, name })), { ...published, name });
+});
+
 test("a promotion record is marked as such and has no peer URLs", () => {
   const context = decodeMemberContext('{"id":5,"peerURLs":null,"isPromote":true}');
   assert.equal(context?.isPromote, true);
@@ -52,6 +57,6 @@ test("a promotion record is marked as such and has no peer URLs", () => {
 });
 
 test("JSON that describes no member is rejected", () => {
-  for (const text of ["", "null", "[]", "{}", '{"id":"5"}', '{"id":-1}', "{"])
+  for (const text of ["", "null", "[]", "{}", '{"id":"5"}', '{"id":-1}', '{"id":05}', '{"id":0.5}', "{"])
     assert.equal(decodeMemberContext(text), undefined, text);
 });
