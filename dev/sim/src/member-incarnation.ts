@@ -174,7 +174,7 @@ export class MemberIncarnation {
   }
 
   receive(message: Message): void {
-    this.clock.run(() => this.host.receive(message, true));
+    this.clock.run(() => this.host.receive(message));
   }
 
   notify(event: MemberEvent): void {

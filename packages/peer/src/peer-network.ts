@@ -45,8 +45,7 @@ export interface PeerNetworkParts {
   readonly reader: ReaderThread;
   /** The members that were found when this one joined. */
   readonly found: readonly MemberRecord[];
-  /** `isAlone`: no other message came with it. */
-  receive(message: Message, isAlone: boolean): void;
+  receive(message: Message): void;
   emit(event: MemberEvent): void;
   /** The cluster has removed this member. */
   onRemoved(): void;
@@ -86,8 +85,7 @@ export class PeerNetwork implements PeerPort {
         onMessages: (messages) => {
           // failpoint: raftDropHeartbeat then return
           // A snapshot is valid only together with its database, which streams do not carry.
-          for (const message of messages)
-            if (message.type !== MessageType.Snap) parts.receive(message, messages.length === 1);
+          for (const message of messages) if (message.type !== MessageType.Snap) parts.receive(message);
         },
         onUnreachable: (member) => this.emit({ kind: "unreachable", member }),
         onSnapshotSent: (to, succeeded) => this.emit({ kind: "snapshot-sent", to, failed: !succeeded }),
@@ -175,7 +173,7 @@ export class PeerNetwork implements PeerPort {
 
   /** Takes a message that did not come by a stream. */
   receive(message: Message): void {
-    this.parts.receive(message, false);
+    this.parts.receive(message);
   }
 
   stop(): void {

@@ -131,7 +131,7 @@ function networkOf(
     clusterId,
     reader: database.reader,
     found,
-    receive: (message, isAlone) => host.receive(message, isAlone),
+    receive: (message) => host.receive(message),
     emit: (event) => host.emit(event),
     onRemoved,
   });

@@ -14,8 +14,8 @@
  * the index checkpoint is written.
  */
 
-import { assert, EMPTY_BYTES, equalBytes } from "@etcd-ts/base";
-import { type Message, MessageType } from "@etcd-ts/proto";
+import { assert } from "@etcd-ts/base";
+import type { Message } from "@etcd-ts/proto";
 import type { CommitBatch, CommitTimes, CommittedRoot, WalListener } from "@etcd-ts/storage";
 import { addRecord, type LogAppend } from "../disk/log-records.ts";
 import type { MemberRecord } from "../membership/member-record.ts";
@@ -50,8 +50,6 @@ export class MemberHost implements WalListener {
   private wakeAtMs = Number.POSITIVE_INFINITY;
   /** Messages of peers that arrived in this turn. */
   private received: Message[] = [];
-  /** The last heartbeat that came alone. */
-  private lastHeartbeat = { context: EMPTY_BYTES, atMs: Number.NEGATIVE_INFINITY };
   /** Whether pages were requested in this turn. */
   private hasFetched = false;
   private isPublished = false;
@@ -98,28 +96,11 @@ export class MemberHost implements WalListener {
     this.emit(TURN_END);
   }
 
-  /**
-   * Takes a peer's message. The member gets all messages of a turn at its end. A heartbeat or its
-   * response that comes alone has nothing to be batched with, and mostly needs no turn.
-   */
-  receive(message: Message, isAlone = false): void {
+  /** Takes a peer's message. The member gets all messages of a turn at its end. */
+  receive(message: Message): void {
     if (!this.isRunning) return;
-    if (isAlone && this.received.length === 0 && this.skipsTurn(message))
-      return this.emit({ kind: "heartbeat", message });
     this.received.push(message);
     this.ports.expectTurnEnd();
-  }
-
-  /**
-   * The heartbeats of a backlog also come one by one, each in its own HTTP chunk. They need a turn,
-   * in which equal responses are merged.
-   */
-  private skipsTurn({ type, context = EMPTY_BYTES }: Message): boolean {
-    if (type !== MessageType.Heartbeat) return type === MessageType.HeartbeatResp;
-    const last = this.lastHeartbeat;
-    const atMs = this.ports.clock.nowMs();
-    this.lastHeartbeat = { context, atMs };
-    return atMs - last.atMs >= this.options.heartbeatMs / 2 || !equalBytes(context, last.context);
   }
 
   private deliver(): void {

@@ -65,10 +65,6 @@ export class LeaderForwarder {
     this.dispatch({ task, deadlineMs: nowMs + this.timeoutMs, nextTryMs: nowMs });
   }
 
-  get hasWaiting(): boolean {
-    return this.waiting.length > 0;
-  }
-
   /** Fails overdue tasks, also those in flight: the timeout of a retry ends after the deadline. */
   onTick(nowMs: number): void {
     if (this.waiting.length + this.inFlight.size === 0) return;

@@ -51,8 +51,6 @@ export type MemberEvent =
    * durable, as a separate file.
    */
   | { readonly kind: "message"; readonly message: Message }
-  /** A heartbeat or its response. Unlike after `message`, no `turn-end` need follow. */
-  | { readonly kind: "heartbeat"; readonly message: Message }
   /** Something that was sent to this member was lost. */
   | { readonly kind: "unreachable"; readonly member: bigint }
   /** A connection with this member works again, or the last one has failed. */

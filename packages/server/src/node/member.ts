@@ -108,8 +108,6 @@ export class Member implements RaftSink, StateContext {
   /** The host's clock at the last event with a time. It is exact at the end of a turn. */
   nowMs = 0;
   isStopped = false;
-  /** Set whenever raft passes on entries or a read state, or wants a snapshot. */
-  hasRaftOutput = false;
   appliedObserver: StateContext["appliedObserver"] = undefined;
   /** The callbacks of {@link atTurnEnd}, which the turn loop takes and runs. */
   turnTasks: (() => void)[] = [];
@@ -423,12 +421,10 @@ export class Member implements RaftSink, StateContext {
   onCommittedEntries(entries: readonly Entry[]): void {
     if (this.snapshotInstall.isAwaited) this.snapshotInstall.keep(entries);
     else this.state.push(entries);
-    this.hasRaftOutput = true;
   }
 
   onReadState(state: ReadState): void {
     this.reads.onReadState(state);
-    this.hasRaftOutput = true;
   }
 
   onHeartbeat(to: bigint): void {
@@ -441,7 +437,6 @@ export class Member implements RaftSink, StateContext {
 
   onSnapshotWanted(message: Message): void {
     this.transfers.begin(message);
-    this.hasRaftOutput = true;
   }
 
   onSnapshotStored(snapshot: SnapshotRecord): void {

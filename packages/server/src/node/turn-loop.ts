@@ -14,7 +14,7 @@
 
 import { unreachable } from "@etcd-ts/base";
 import type { LastCheckpoint } from "@etcd-ts/mvcc";
-import { ERRORS, type Message } from "@etcd-ts/proto";
+import { ERRORS } from "@etcd-ts/proto";
 import type { PageNode } from "@etcd-ts/storage";
 import type { MemberEvent } from "./events.ts";
 import type { Member } from "./member.ts";
@@ -62,8 +62,6 @@ export class TurnLoop {
         return this.after(() => state.checkpoints.onEnd(nowMs));
       case "message":
         return member.elections.step(event.message);
-      case "heartbeat":
-        return this.onHeartbeat(event.message);
       case "unreachable":
         return raft.reportUnreachable(event.member);
       case "peer-active":
@@ -138,16 +136,6 @@ export class TurnLoop {
       metrics.slowReadIndexes++;
     }
     for (const read of overdue) read.fail(ERRORS.timeout);
-  }
-
-  /** A turn follows only if raft has more than messages, or something waits for a quorum. */
-  private onHeartbeat(message: Message): void {
-    const { member } = this;
-    member.hasRaftOutput = false;
-    member.raft.step(message);
-    member.raft.pump();
-    if (member.hasRaftOutput || member.raft.leader !== this.leaderSeen.leader || member.forwarder.hasWaiting)
-      member.wake();
   }
 
   private onLogSynced(sequence: number): void {
