@@ -4,13 +4,11 @@ import { programOf, Server } from "../server.ts";
 import { median } from "../statistics.ts";
 import { fixed, markdown } from "../table.ts";
 import { backupTo } from "./backup.ts";
-import { callCounts } from "./call-counts.ts";
 import { commandStarts } from "./command-starts.ts";
 import { failover } from "./failover.ts";
 import type { Figures, Scenario, Setup } from "./scenario.ts";
 
 export const SCENARIOS: Record<string, Scenario> = {
-  "call-counts": callCounts,
   failover: failover(3),
   "failover-five": failover(5),
   "failover-long-timeout": failover(3, ["--election-timeout=5000"]),
