@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MemoryGovernor } from "./memory-governor.ts";
+import { CHECK_INTERVAL_MS, MemoryGovernor } from "./memory-governor.ts";
 
 const MB = 1024 * 1024;
 
 /** A process with 50 MB of live data, which has been idle since its start. */
 function processWith(limitMb: number, cpuShare = 1) {
-  const state = { nowMs: 0, busyMs: 0, garbageMb: 0, freeMb: 0, peakMb: 0, collections: 0, new: 2, old: 12 };
+  const state = { nowMs: 0, busyMs: 0, garbageMb: 0, freeMb: 0, collections: 0, new: 2, old: 12 };
   const residentMb = () => 50 + state.garbageMb + state.freeMb;
   const governor = new MemoryGovernor(limitMb * MB, {
     nowMs: () => state.nowMs,
@@ -27,11 +27,10 @@ function processWith(limitMb: number, cpuShare = 1) {
   /** Full load makes 100 MB of garbage per second. */
   const run = (seconds: number, utilization: number) => {
     for (const endMs = state.nowMs + seconds * 1000; state.nowMs < endMs; ) {
-      const ms = governor.check();
-      state.nowMs += ms;
-      state.busyMs += ms * utilization;
-      state.garbageMb += (ms * utilization) / 10;
-      state.peakMb = Math.max(state.peakMb, residentMb());
+      governor.check();
+      state.nowMs += CHECK_INTERVAL_MS;
+      state.busyMs += CHECK_INTERVAL_MS * utilization;
+      state.garbageMb += (CHECK_INTERVAL_MS * utilization) / 10;
     }
   };
   run(20, 0);
@@ -45,12 +44,6 @@ test("memory is returned after a burst, once, and not during it", () => {
   assert.equal(state.collections, 0);
   run(600, 0);
   assert.deepEqual([state.collections, residentMb()], [1, 50]);
-});
-
-test("under a small limit, garbage is collected during the load", () => {
-  const { state, run } = processWith(128);
-  run(60, 1);
-  assert.ok(state.peakMb < 100, `${state.peakMb} MB`);
 });
 
 test("a heap whose collection could cause an election is left to V8", () => {
@@ -79,7 +72,6 @@ test("the young generation grows only while it fills quickly, and while it is sm
   assert.equal(mayGrow(8192, 2, 1000), false);
   assert.equal(mayGrow(8192, 2, 1000, 1), false);
   assert.equal(mayGrow(512, 32, 50), false);
-  assert.equal(mayGrow(128, 2, 50), false);
 });
 
 test("the old generation gets more space only under load, while it is small and memory is ample", () => {

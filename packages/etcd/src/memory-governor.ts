@@ -1,6 +1,6 @@
 /**
- * Decides when the process may take memory to save CPU time, and when it gives memory back: after a
- * burst, and near a small limit. A busy member with memory to spare is left alone.
+ * Decides when the process may take memory to save CPU time, and when it gives memory back after a
+ * burst. A busy member is left alone.
  */
 
 const MEBIBYTE = 1024 * 1024;
@@ -10,18 +10,13 @@ const BUSY_UTILIZATION = 0.25;
 const SATURATED_UTILIZATION = 0.8;
 /** Its loop is starved if work takes this many times longer than its CPU time. */
 const STARVED_RATIO = 4;
-const CHECK_INTERVAL_MS = 2000;
+export const CHECK_INTERVAL_MS = 2000;
 /** A burst has ended after this time. */
 const QUIET_MS = 5000;
 /** Memory is returned a few times at that interval, and then at this one. */
 const SETTLED_MS = 30_000;
-/** Below this limit, V8 collects dead buffers too late. */
-const SMALL_LIMIT_BYTES = 384 * MEBIBYTE;
-const SMALL_LIMIT_BUSY_INTERVAL_MS = 25;
-const SMALL_LIMIT_INTERVAL_MS = 200;
 /** The growth of resident memory after which garbage is collected. */
 const GROWTH_BYTES = 16 * MEBIBYTE;
-const SMALL_LIMIT_GROWTH_BYTES = 4 * MEBIBYTE;
 /** What a start adds to it, mostly for threads. */
 const START_BYTES = 32 * MEBIBYTE;
 /** A collection stops the loop for 1 to 2 ms per mebibyte. Larger heaps are left to V8. */
@@ -56,7 +51,6 @@ export interface Runtime {
 }
 
 export class MemoryGovernor {
-  readonly hasSmallLimit: boolean;
   private readonly limitBytes: number;
   private readonly runtime: Runtime;
   private last = { atMs: 0, busyMs: 0, cpuMs: 0 };
@@ -70,7 +64,6 @@ export class MemoryGovernor {
   private isTrimDue = false;
 
   constructor(limitBytes: number, runtime: Runtime) {
-    this.hasSmallLimit = limitBytes < SMALL_LIMIT_BYTES;
     this.limitBytes = limitBytes;
     this.runtime = runtime;
     this.lowBytes = runtime.residentBytes() + START_BYTES;
@@ -81,7 +74,7 @@ export class MemoryGovernor {
     const { runtime, collectedAtMs } = this;
     this.collectedAtMs = runtime.nowMs();
     const isFrequent = this.collectedAtMs - collectedAtMs < collections * YOUNG_FILL_MS;
-    return isFrequent && !this.hasSmallLimit && runtime.heapBytes("new") <= this.limitBytes / 24;
+    return isFrequent && runtime.heapBytes("new") <= this.limitBytes / 24;
   }
 
   /** How much the old generation may grow between full collections. 0: V8 decides. */
@@ -91,17 +84,16 @@ export class MemoryGovernor {
     return isSmall ? BUSY_OLD_GROWTH_PERCENT : 0;
   }
 
-  /** Returns the milliseconds until the next call. */
-  check(): number {
-    const { runtime, last, hasSmallLimit } = this;
+  /** Must be called every {@link CHECK_INTERVAL_MS}. */
+  check(): void {
+    const { runtime, last } = this;
     const atMs = runtime.nowMs();
     this.last = { atMs, busyMs: runtime.busyMs(), cpuMs: runtime.cpuMs() };
     const busyMs = this.last.busyMs - last.busyMs;
     const cpuMs = this.last.cpuMs - last.cpuMs;
-    const busyMsMin = BUSY_UTILIZATION * (atMs - last.atMs);
     const isSaturated = busyMs >= SATURATED_UTILIZATION * (atMs - last.atMs);
-    this.isBusy = isSaturated || Math.min(busyMs, cpuMs) >= busyMsMin;
-    this.setSlack(this.isBusy && !hasSmallLimit ? 64 * MEBIBYTE : MEBIBYTE);
+    this.isBusy = isSaturated || Math.min(busyMs, cpuMs) >= BUSY_UTILIZATION * (atMs - last.atMs);
+    this.setSlack(this.isBusy ? 64 * MEBIBYTE : MEBIBYTE);
     if (this.isBusy) {
       this.releaseAtMs = atMs + QUIET_MS;
       this.quietReleases = 0;
@@ -114,16 +106,15 @@ export class MemoryGovernor {
       this.lowBytes = runtime.residentBytes();
     } else if (atMs >= this.releaseAtMs && !isStarved) {
       this.release(atMs);
-    } else if (hasSmallLimit && this.hasGrown(SMALL_LIMIT_GROWTH_BYTES, 0.6 * this.limitBytes))
-      this.maybeCollect();
-    if (!hasSmallLimit) return CHECK_INTERVAL_MS;
-    return busyMs >= busyMsMin ? SMALL_LIMIT_BUSY_INTERVAL_MS : SMALL_LIMIT_INTERVAL_MS;
+    }
   }
 
   private release(atMs: number): void {
     const { runtime } = this;
     runtime.trim();
-    const hasGrown = this.hasGrown(GROWTH_BYTES);
+    const residentBytes = runtime.residentBytes();
+    this.lowBytes = Math.min(this.lowBytes, residentBytes);
+    const hasGrown = residentBytes >= this.lowBytes + GROWTH_BYTES;
     const isSettled = this.quietReleases++ >= 3;
     // V8 shrinks the young generation only at a collection that follows a quiet time.
     if (hasGrown || (!isSettled && runtime.heapBytes("new") > QUIET_YOUNG_BYTES_MAX)) this.maybeCollect();
@@ -135,12 +126,6 @@ export class MemoryGovernor {
   private setSlack(bytes: number): void {
     if (bytes !== this.slackBytes) this.runtime.setAllocatorSlack(bytes);
     this.slackBytes = bytes;
-  }
-
-  private hasGrown(growthBytes: number, residentBytesMin = 0): boolean {
-    const bytes = this.runtime.residentBytes();
-    this.lowBytes = Math.min(this.lowBytes, bytes);
-    return bytes >= Math.max(residentBytesMin, this.lowBytes + growthBytes);
   }
 
   private maybeCollect(): void {

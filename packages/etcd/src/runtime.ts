@@ -1,40 +1,25 @@
 /**
  * Adapts V8 and the C allocator to the load and to the memory limit. By themselves, both keep the
- * memory of the busiest moment, and V8 lets 64 MB of dead buffers pile up whatever the limit is.
- * The settings apply to the whole process, so embedded members do not use them.
+ * memory of the busiest moment. The settings apply to the whole process, so embedded members do not
+ * use them.
  */
 
 import { readFileSync } from "node:fs";
 import { PerformanceObserver } from "node:perf_hooks";
 import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
-import {
-  collectGarbage,
-  limitGarbageOfThreads,
-  memoryOfProcess,
-  setAllocatorSlack,
-  trimAllocator,
-} from "@etcd-ts/base";
-import { MemoryGovernor } from "./memory-governor.ts";
+import { collectGarbage, memoryOfProcess, setAllocatorSlack, trimAllocator } from "@etcd-ts/base";
+import { CHECK_INTERVAL_MS, MemoryGovernor } from "./memory-governor.ts";
 
 /** The newest V8 that is known to have these flags. It prints an error for an unknown one. */
 const V8_MAJOR_MAX = 14;
 /** The default: the bytes of bytecode that a function runs between two checks of its hotness. */
 const NODE_20_INTERRUPT_BUDGET = 67_584;
-const THREAD_GARBAGE_BYTES = 2 * 1024 * 1024;
-const SMALL_LIMIT_FLAGS = [
-  // With V8's default of 920, the compiler takes up to 24 MB for a moment.
-  "--max-inlined-bytecode-size-cumulative=200",
-  // Smaller heaps in all threads, and one compiler less, save 20 MB on Node 24.
-  "--optimize-for-size",
-  "--no-maglev",
-];
 
 /**
  * Returns the function to call when the start is over. Flags are set only from then on: with any
  * but the default ones, V8 rejects Node's precompiled modules, and each thread compiles them again.
  */
 export function tuneRuntime(): () => void {
-  let hasSetFlags = false;
   const governor = new MemoryGovernor(memoryOfProcess(), {
     nowMs: () => performance.now(),
     busyMs: () => performance.eventLoopUtilization().active,
@@ -49,27 +34,22 @@ export function tuneRuntime(): () => void {
     collect: collectGarbage,
     trim: trimAllocator,
   });
-  const check = () => void setTimeout(check, governor.check()).unref();
+  const check = () => {
+    governor.check();
+    setTimeout(check, CHECK_INTERVAL_MS).unref();
+  };
   const steerGrowth = (collections: number) => {
     setFlagsFromString(`--semi-space-growth-factor=${governor.mayGrowAfter(collections) ? 2 : 1}`);
     setFlagsFromString(`--heap-growing-percent=${governor.oldGrowthPercent}`);
   };
-  const setFlags = () => {
-    if (hasSetFlags || Number.parseInt(process.versions.v8, 10) > V8_MAJOR_MAX) return;
-    hasSetFlags = true;
-    if (governor.hasSmallLimit) for (const flag of SMALL_LIMIT_FLAGS) setFlagsFromString(flag);
+  setTimeout(check, 100).unref();
+  return () => {
+    if (Number.parseInt(process.versions.v8, 10) > V8_MAJOR_MAX) return;
     steerGrowth(0);
     new PerformanceObserver((list) => steerGrowth(list.getEntries().length)).observe({ entryTypes: ["gc"] });
     // V8 resets the factor whenever it creates a heap.
     process.on("worker", (worker) => worker.once("online", () => steerGrowth(0)));
   };
-  setTimeout(check, 100).unref();
-  if (governor.hasSmallLimit) {
-    limitGarbageOfThreads(THREAD_GARBAGE_BYTES);
-    // A slower start is better than one that exceeds the limit.
-    setImmediate(setFlags);
-  }
-  return setFlags;
 }
 
 /**

@@ -20,6 +20,8 @@ type Costs = Record<string, Cell>;
 const LIGHT_MINUTES = 4;
 const LIGHT_RATE = 15;
 const VALUE_BYTES = 3000;
+/** The documented minimum of a member's memory. */
+const CONTAINER_MB = 384;
 
 export const COST_STEPS = { light, start, burst, container };
 
@@ -111,9 +113,9 @@ function burst(contender: string): Promise<Costs> {
 }
 
 /**
- * Default flags in 128 MB. First a client compacts every second, so that the data stays small. Then
- * nobody does, and the history grows until the kernel kills the server. The count of those puts is
- * up to a second old. Needs the permission to create a control group.
+ * Default flags in a container. First a client compacts every second, so that the data stays small.
+ * Then nobody does, and the history grows until the kernel kills the server. The count of those
+ * puts is up to a second old. Needs the permission to create a control group.
  */
 async function container(contender: string): Promise<Costs> {
   const loads = {
@@ -129,14 +131,14 @@ async function container(contender: string): Promise<Costs> {
       if (revision > compacted) await server.kv("compaction", { revision, physical: true });
     };
     for (const [title, options] of Object.entries(loads))
-      costs[`128 MB limit, compacted: ${title}`] = await load(options, compact);
+      costs[`${CONTAINER_MB} MB limit, compacted: ${title}`] = await load(options, compact);
   });
   await inContainer(contender, async (server, load) => {
     let revision = 0;
     const outcome = await load({ call: "put", seconds: 90 }, async () => {
       revision = await revisionOf(server);
     });
-    const title = "128 MB limit, never compacted: puts until killed";
+    const title = `${CONTAINER_MB} MB limit, never compacted: puts until killed`;
     if (outcome === "killed") costs[title] = revision;
     else costs[title] = typeof outcome === "number" ? `over ${revision}` : outcome;
   });
@@ -150,7 +152,7 @@ type ContainerLoad = (
 ) => Promise<number | "errors" | "killed" | "exited">;
 
 function inContainer(contender: string, measure: (server: Server, load: ContainerLoad) => Promise<void>) {
-  const group = memoryGroup(128);
+  const group = memoryGroup(CONTAINER_MB);
   return withServer(contender, group.wrapper, (server) =>
     measure(server, async (options, everySecond) => {
       const run = generate(server, { ...options, keys: 10_000, streams: 2 });

@@ -7,7 +7,7 @@
  * any durable tree, so they can reach the disk at any time before the meta page.
  */
 
-import { assert, EMPTY_BYTES, noteGarbage } from "@etcd-ts/base";
+import { assert, EMPTY_BYTES } from "@etcd-ts/base";
 import type { DiskFile } from "../disk/disk.ts";
 import {
   CHECKSUM_BYTES,
@@ -252,7 +252,6 @@ export function readNode(
     node = new Uint8Array((1 + overflow) * pageBytes);
     readFully(file, node, page, pageBytes);
   }
-  noteGarbage(node.length);
   const fault = damageOf(node, page, tree);
   if (fault !== undefined) throw damaged(file, page, pageBytes, fault);
   return node;
