@@ -10,7 +10,7 @@ import { LoggedStartError, type RunningServer, runServer } from "@etcd-ts/embed"
 import { drainOutputs, isPersonReading } from "@etcd-ts/logging";
 import { ListenerError } from "@etcd-ts/transport";
 import { startUp } from "./config/start-up.ts";
-import { delayOptimization, tuneRuntime } from "./runtime.ts";
+import { tuneRuntime } from "./runtime.ts";
 import { summaryText } from "./terminal.ts";
 
 /** By then the threads have started, and the code for the first requests is compiled. */
@@ -82,11 +82,7 @@ async function serve({ config, log }: Extract<typeof start, { readonly kind: "ru
     server = await runServer(config, log, {
       onFatal,
       onRemoved,
-      onRecovery: () => delayOptimization(true),
-      onReady() {
-        delayOptimization(false);
-        notifyInitDaemon(log);
-      },
+      onReady: () => notifyInitDaemon(log),
     });
   } catch (error) {
     if (error instanceof LoggedStartError) process.exit(1);

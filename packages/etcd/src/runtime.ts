@@ -12,8 +12,6 @@ import { CHECK_INTERVAL_MS, MemoryGovernor } from "./memory-governor.ts";
 
 /** The newest V8 that is known to have these flags. It prints an error for an unknown one. */
 const V8_MAJOR_MAX = 14;
-/** The default: the bytes of bytecode that a function runs between two checks of its hotness. */
-const NODE_20_INTERRUPT_BUDGET = 67_584;
 
 /**
  * Returns the function to call when the start is over. Flags are set only from then on: with any
@@ -50,19 +48,6 @@ export function tuneRuntime(): () => void {
     // V8 resets the factor whenever it creates a heap.
     process.on("worker", (worker) => worker.once("online", () => steerGrowth(0)));
   };
-}
-
-/**
- * Node 20 has no compiler between the baseline and TurboFan. For a few thousand records, optimizing
- * the code that recovers them takes three times as long as running it. Longer loops are optimized
- * anyway. A thread that starts meanwhile, as for a large database, compiles Node's modules again.
- */
-export function delayOptimization(isDelayed: boolean): void {
-  if (!process.versions.node.startsWith("20.")) return;
-  process.getBuiltinModule("node:http"); // Peers are dialed meanwhile.
-  setFlagsFromString(`--interrupt-budget=${(isDelayed ? 16 : 1) * NODE_20_INTERRUPT_BUDGET}`);
-  // The same budget would delay the baseline compiler's batches.
-  setFlagsFromString(`--${isDelayed ? "no-" : ""}baseline-batch-compilation`);
 }
 
 /** Without mapped files, which the kernel evicts near the limit and which would hide growth. */

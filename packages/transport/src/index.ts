@@ -39,4 +39,3 @@ export { checkKeyPair, parseCertificates } from "./tls/pem.ts";
 export { RevocationFile } from "./tls/revocation.ts";
 export { type CertificatePaths, ensureSelfSigned } from "./tls/self-signed.ts";
 export { checkHttp2Suites, tlsSettings } from "./tls/settings.ts";
-export { trustDeferredCertificates } from "./tls/trust.ts";

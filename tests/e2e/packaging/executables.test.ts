@@ -35,7 +35,6 @@ test("the launcher scripts are identical except for the program's name and Node'
   const linesOf = (program: "etcd" | "etcdctl" | "etcdutl") =>
     readFileSync(ours(program), "utf8")
       .replaceAll(program, "NAME")
-      .replace(/^# With NODE_EXTRA_CA_CERTS.*?^fi\n/ms, "")
       .replace(/^exec node .*"\$0"/m, 'exec node "$0"');
   assert.equal(linesOf("etcdctl"), linesOf("etcdutl"));
   assert.equal(linesOf("etcd"), linesOf("etcdctl"));

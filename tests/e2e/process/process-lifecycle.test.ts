@@ -5,6 +5,7 @@ import {
   chmodSync,
   chownSync,
   cpSync,
+  existsSync,
   readdirSync,
   readFileSync,
   rmSync,
@@ -14,6 +15,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { crc32 } from "node:zlib";
 import {
   etcdctl,
   Member,
@@ -108,46 +110,68 @@ test("an inaccessible compile cache is ignored", async () => {
   assert.deepEqual({ code, stderr }, { code: 0, stderr: "" });
 });
 
-test("a server adds its code to the compile cache after runs that served no clients", async (t) => {
+test("a server saves its compiled code only after it has served clients", async (t) => {
   const root = scratch();
   for (const part of ["bin", "dist/bin", "dist/native"])
     cpSync(join(ROOT, part), join(root, part), { recursive: true });
   const program = join(root, "bin/etcd");
   const directory = join(root, "dist/compile-cache");
-  const cacheBytes = () => statSync(join(directory, readdirSync(directory)[0]!)).size;
-  for (let run = 0; run < 6; run++) await mustRun(program, ["--version"]);
-  const before = cacheBytes();
+  await mustRun(program, ["--version"]);
+  assert.equal(existsSync(directory), false);
   const member = await createMember(t, { program });
   await member.start();
   await etcdctl(member, "put", "key", "value");
   await member.stop();
-  assert.ok(cacheBytes() > before);
+  assert.equal(readdirSync(directory).length, 1);
 });
 
-test("a compile cache that other users can write is neither created nor used", async () => {
+/** A copy of etcdctl that has written its compile cache. */
+async function etcdctlWithCache() {
   const root = scratch();
   for (const part of ["bin", "dist/bin/etcdctl.js"])
     cpSync(join(ROOT, part), join(root, part), { recursive: true });
   const version = async () =>
     (await runCommand("/bin/sh", ["-c", 'umask 0; exec "$0" version', join(root, "bin/etcdctl")])).stdout;
-  const original = await version();
+  const expected = await version();
   const directory = join(root, "dist/compile-cache");
   const file = join(directory, readdirSync(directory)[0]!);
+  return { version, expected, directory, file, bundle: join(root, "dist/bin/etcdctl.js") };
+}
+
+/** Changes one letter of the output of `etcdctl version` in a cache or a bundle. */
+function withChangedOutput(path: string): Buffer {
+  const bytes = readFileSync(path);
+  bytes.write("X", bytes.indexOf("etcdctl version:"));
+  return bytes;
+}
+
+test("a compile cache with one damaged byte is not used", async () => {
+  const { version, expected, file } = await etcdctlWithCache();
+  writeFileSync(file, withChangedOutput(file));
+  assert.equal(await version(), expected);
+});
+
+test("the compile cache of another bundle of the same length is not used", async () => {
+  const { version, expected, bundle } = await etcdctlWithCache();
+  writeFileSync(bundle, withChangedOutput(bundle));
+  assert.equal(await version(), `X${expected.slice(1)}`);
+});
+
+test("a compile cache that other users can write is neither created nor used", async () => {
+  const { version, expected, directory, file, bundle } = await etcdctlWithCache();
   for (const path of [directory, file]) assert.equal(statSync(path).mode & 0o022, 0);
-  const changed = readFileSync(file);
-  // The sum covers the first word of each sector, which is within at most one of these letters.
-  const at = changed.indexOf("etcdctl version:");
-  changed.write("X", (at - 8) % 512 < 4 ? at + 4 : at);
+  const forged = withChangedOutput(file);
+  forged.writeUInt32LE(crc32(forged.subarray(4), crc32(readFileSync(bundle))));
   const versionWith = (expose: () => void) => {
     rmSync(file);
-    writeFileSync(file, changed, { mode: 0o644 });
+    writeFileSync(file, forged, { mode: 0o644 });
     expose();
     return version();
   };
-  assert.notEqual(await versionWith(() => {}), original, "a protected cache is used");
-  assert.equal(await versionWith(() => chmodSync(file, 0o664)), original);
-  if (process.geteuid!() === 0) assert.equal(await versionWith(() => chownSync(file, 65534, 0)), original);
-  assert.equal(await versionWith(() => chmodSync(directory, 0o777)), original);
+  assert.equal(await versionWith(() => {}), `X${expected.slice(1)}`, "a protected cache is used");
+  assert.equal(await versionWith(() => chmodSync(file, 0o664)), expected);
+  if (process.geteuid!() === 0) assert.equal(await versionWith(() => chownSync(file, 65534, 0)), expected);
+  assert.equal(await versionWith(() => chmodSync(directory, 0o777)), expected);
 });
 
 test("a restore warns of an alarm in the snapshot", async (t) => {

@@ -1,4 +1,4 @@
-/** `bin/etcd` hides `NODE_EXTRA_CA_CERTS` from Node's start. It must apply all the same. */
+/** `NODE_EXTRA_CA_CERTS` applies to S3, and to providers of credentials, which use another agent. */
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -38,7 +38,6 @@ for (const isTrusted of [true, false]) {
       program: ours("etcd"),
       env: {
         NODE_EXTRA_CA_CERTS: file,
-        NODE_OPTIONS: "",
         HOME: scratch(),
         AWS_ACCESS_KEY_ID: "",
         AWS_CONTAINER_CREDENTIALS_FULL_URI: `${url}/credentials`,

@@ -9,7 +9,6 @@
  * is first used (`plugins.ts`).
  */
 
-import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, renameSync, statSync, writeFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
 import { basename, dirname, join, relative } from "node:path";
@@ -144,16 +143,9 @@ export async function bundle(entries: readonly { path: string; out: string }[], 
   const files = results.flatMap(({ metafile }) => Object.keys(metafile.inputs));
   files.push(...(await bundleConsolePage(outDir)));
   if (variant === undefined) writeFileSync(LICENSES, licensesText([...packagesOf(files), "koffi"]));
-  for (const { path, text } of results.flatMap(({ outputFiles }) => outputFiles))
-    replaceFile(path, path.endsWith(".js") ? signed(text) : text);
+  for (const { path, text } of results.flatMap(({ outputFiles }) => outputFiles)) replaceFile(path, text);
   // Otherwise esbuild's process would run as long as this one.
   await esbuild.stop();
-}
-
-/** Adds the line that connects a bundle with its cached code. */
-function signed(text: string) {
-  const build = createHash("sha256").update(text).digest("hex").slice(0, 32);
-  return `${text}\n// build ${build}\n`;
 }
 
 /** A program that starts during a build finds the old file or the new one. */

@@ -51,7 +51,6 @@ export interface MemberConfig extends MemberSettings, Omit<LogSettings, "wal"> {
   /** The advertised URLs. */
   readonly peerUrls: readonly string[];
   readonly onDirectoryLocked?: (() => void) | undefined;
-  readonly onRecovery?: (() => void) | undefined;
 }
 
 export interface OpenedMember {
@@ -172,7 +171,6 @@ async function openStorage(
   const walThread = WalThread.begin();
   const found = hasDatabase ? await open() : undefined;
   const isNew = !walExists(disk, directory.wal);
-  config.onRecovery?.();
   const log = openMemberLog(disk, directory, settings, found?.opened);
   if (log.recovery !== undefined) {
     const database = found ?? (await open());

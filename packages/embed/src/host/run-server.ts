@@ -74,8 +74,6 @@ export interface ServerHooks {
   onDirectoryLocked?(): void;
   /** The member has no data, and the start waits until an operator has dealt with its backup. */
   onOperatorNeeded?(reason: string): void;
-  /** The storage threads have started. The WAL is read and the state is restored next. */
-  onRecovery?(): void;
   /** Called when the member begins to serve clients. */
   onReady?(): void;
   /** Called when the member cannot continue. */
@@ -93,7 +91,7 @@ export function runServer(requested: Config, log: Logger, hooks: ServerHooks): P
 }
 
 async function startServer(requested: Config, log: Logger, hooks: ServerHooks): Promise<RunningServer> {
-  const { onFatal, onRemoved, onDirectoryLocked, onOperatorNeeded, onRecovery } = hooks;
+  const { onFatal, onRemoved, onDirectoryLocked, onOperatorNeeded } = hooks;
   const { kind, peers, limits, sockets } = await openListeners(requested, log);
   const bound = { ...requested, ...sockets.urls, listenPeerUrls: peers.urls };
   const given = (await hooks.onBound?.(bound)) ?? bound;
@@ -115,7 +113,6 @@ async function startServer(requested: Config, log: Logger, hooks: ServerHooks): 
     clock,
     clientMemory: budget,
     onDirectoryLocked,
-    onRecovery,
   };
   const events = new DatabaseEvents(onFatal);
   const opened = await openMember(memberConfig, events, log, startLogger);

@@ -14,7 +14,7 @@ import {
   type S3ClientConfig,
 } from "@aws-sdk/client-s3";
 import { Upload } from "@aws-sdk/lib-storage";
-import { dial, proxyFor, trustDeferredCertificates } from "@etcd-ts/transport";
+import { dial, proxyFor } from "@etcd-ts/transport";
 import type { Chunks, ObjectStore, StoredObject } from "./object-store.ts";
 
 /** Uploads have at most 10,000 parts, so a compressed snapshot can have 160 GiB. */
@@ -22,9 +22,6 @@ const PART_BYTES = 16 * 1024 * 1024;
 const PARALLEL_DELETES = 16;
 /** Idle timeouts: they do not limit the duration of a transfer. */
 const TIMEOUTS_MS = { connectionTimeout: 5000, socketTimeout: 20_000 };
-
-// The providers of SSO and container credentials do not use the client's agent.
-trustDeferredCertificates();
 
 export class S3Store implements ObjectStore {
   private readonly config: S3ClientConfig;

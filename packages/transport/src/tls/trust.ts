@@ -46,24 +46,6 @@ export function systemRoots(): string[] {
   return cachedRoots;
 }
 
-/**
- * Adds `NODE_EXTRA_CA_CERTS` to Node's default trust anchors in this thread, if `bin/etcd` has kept
- * Node from doing so. Call it once, before a library connects without {@link contextOptions}.
- */
-export function trustDeferredCertificates(): void {
-  const path = process.env.DEFERRED_EXTRA_CA_CERTS;
-  if (!path) return;
-  const certificates = certificatesIn(path);
-  // `tls.setDefaultCACertificates` needs Node 22.19.
-  const tls = process.getBuiltinModule("node:tls");
-  const { createSecureContext } = tls;
-  tls.createSecureContext = (options) => {
-    const secure = createSecureContext(options);
-    if (!options?.ca) for (const pem of certificates) secure.context.addCACert(pem);
-    return secure;
-  };
-}
-
 function filesIn(directory: string): string[] {
   try {
     return readdirSync(directory).map((name) => join(directory, name));
