@@ -4,6 +4,9 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 3 * * 1"
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -36,4 +39,4 @@ jobs:
       # Some tests mount file systems and create namespaces, which needs root.
       - run: |
           sudo git config --global --add safe.directory "$PWD"
-          sudo env "PATH=$PATH" .ci/run
+          sudo env "PATH=$PATH" .ci/run ${{ contains(fromJSON('["schedule", "workflow_dispatch"]'), github.event_name) && '--full' || '' }}

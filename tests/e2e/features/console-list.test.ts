@@ -1,7 +1,7 @@
 /** The web console's list of keys: its orders, the writes of many keys, and earlier revisions. */
 import assert from "node:assert/strict";
-import type { Transaction } from "@etcd-ts/client";
 import { test } from "node:test";
+import type { Transaction } from "@etcd-ts/client";
 import { withoutUpstream } from "@etcd-ts/harness";
 import { ConsolePage, consoleUrl, runScenarios, startCluster, withoutChromium } from "./console-browser.ts";
 

@@ -4,8 +4,8 @@
  */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import type { Transaction } from "@etcd-ts/client";
 import { test } from "node:test";
+import type { Transaction } from "@etcd-ts/client";
 import { eventually, withoutUpstream } from "@etcd-ts/harness";
 import { AlarmAction, AlarmType } from "@etcd-ts/proto";
 import {
@@ -39,7 +39,8 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
     await ui.shows("No keys here");
     for (const hundreds of [1, 2, 3]) {
       let txn: Transaction<string, unknown[]> = etcd.txn();
-      for (let i = 0; i < 100; i++) txn = txn.put(`/app/jobs/${100 * hundreds + i}`, i === 7 ? "a Needle" : "hay");
+      for (let i = 0; i < 100; i++)
+        txn = txn.put(`/app/jobs/${100 * hundreds + i}`, i === 7 ? "a Needle" : "hay");
       await txn.commit();
     }
     await etcd.txn().put("/app/name", "shop").put("/app/needles/1", "").put("top", "").commit();

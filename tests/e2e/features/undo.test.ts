@@ -392,7 +392,12 @@ for (const [server, source] of [
     const name = (i: number) => String(i).padStart(6, "0");
     for (let i = 0; i < KEYS; ) {
       let txn: Transaction<string, unknown[]> = etcd.txn();
-      do txn = txn.put(`/app/${name(i)}`, name(i).repeat(16), i % 10 ? {} : { lease: sessions[(i / 10) % 20]! });
+      do
+        txn = txn.put(
+          `/app/${name(i)}`,
+          name(i).repeat(16),
+          i % 10 ? {} : { lease: sessions[(i / 10) % 20]! },
+        );
       while (++i % 100 !== 0);
       await txn.commit();
     }

@@ -82,7 +82,11 @@ test("hostile keys and values are shown, never run, and saved byte for byte", { 
 
 test("a restricted user receives nothing about other keys, not even a count", { skip }, async (t) => {
   const { etcd, member } = await startCluster(t, { ...SINGLE, hasAuth: true });
-  let txn: Transaction<string, unknown[]> = etcd.txn().put("/team/a/1", "x").put("/team/a/2", "x").put("/team/c/1", "x");
+  let txn: Transaction<string, unknown[]> = etcd
+    .txn()
+    .put("/team/a/1", "x")
+    .put("/team/a/2", "x")
+    .put("/team/c/1", "x");
   for (let i = 0; i < 40; i++) txn = txn.put(`/team/b/hidden${i}`, "x hidden").put(`hidden/${i}`, "x");
   await txn.commit();
   await etcd.auth.addRole("team");

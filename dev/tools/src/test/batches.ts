@@ -7,6 +7,7 @@ import { COSTLY_TESTS } from "./tiers.ts";
 
 /** Larger batches would leave cores idle at the end of a run. */
 const BATCH_FILES_MAX = 30;
+const COSTLY_BATCH_FILES_MAX = 5;
 
 /** A file whose text matches would affect the other files of its process. */
 const NEEDS_OWN_PROCESS = [
@@ -26,14 +27,16 @@ export function batchesOf(files: readonly string[]): string[][] {
   for (const file of files) {
     const text = readFileSync(file, "utf8");
     const directory = /^.*\/(packages|dev)\/[^/]+\/src\//.exec(file)?.[0];
-    // Each entry of the costly tests gets its own batch, so that the cores can share them.
-    const cost = COSTLY_TESTS.findIndex((part) => file.includes(part));
     const isAlone = directory === undefined || NEEDS_OWN_PROCESS.some((pattern) => pattern.test(text));
-    const key = isAlone ? file : `${directory} ${cost}`;
+    const key = isAlone ? file : `${directory} ${isCostly(file)}`;
     groups.set(key, [...(groups.get(key) ?? []), file]);
   }
   return [...groups.values()].flatMap((group) => {
-    const count = Math.ceil(group.length / BATCH_FILES_MAX);
+    const count = Math.ceil(group.length / (isCostly(group[0]!) ? COSTLY_BATCH_FILES_MAX : BATCH_FILES_MAX));
     return Array.from({ length: count }, (_, batch) => group.filter((_, i) => i % count === batch));
   });
+}
+
+function isCostly(file: string): boolean {
+  return COSTLY_TESTS.some((part) => file.includes(part));
 }

@@ -28,7 +28,7 @@ import { chooseFiles, runFiles } from "./runner.ts";
 import { COSTLY_TESTS, END_TO_END_SAMPLE } from "./tiers.ts";
 
 /** These files start first, so that no core is idle while one of them finishes. */
-const SLOW = /\/sim\/|fuzz|golden|guides|wear|chaos/;
+const SLOW = /\/sim\/|fuzz|golden|guides|wear|chaos|integration|lock-contention|packaging/;
 /** Editors write a file in several steps. */
 const DEBOUNCE_MS = 50;
 
@@ -65,6 +65,8 @@ const options = {
 const needsRunner = args.find((word) => /^--(jobs|timeout|allow-skips)\b/.test(word));
 if (needsRunner && nodeOptions.length > 0) fail(`${needsRunner} cannot be combined with ${nodeOptions[0]}`);
 if ((values.sample || values.rest) && !values.e2e) fail("--sample and --rest select end-to-end tests");
+// With it, Node 20 parses all root certificates at each start. Only installations need it.
+if (!values.e2e) delete process.env.NODE_EXTRA_CA_CERTS;
 if (values.long) process.env.ETCD_TS_LONG = "1";
 
 const paths = ["packages", "dev", "tests"].flatMap((name) => sources(join(ROOT, name), /\.tsx?$/));

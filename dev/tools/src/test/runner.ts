@@ -214,7 +214,9 @@ class Report {
   /** The elapsed time of each file's tests, without the start of its process. */
   fileTimes(): string {
     const rows = [...this.millisecondsByFile].sort((a, b) => b[1] - a[1]);
-    return rows.map(([file, ms]) => `${(ms / 1000).toFixed(1).padStart(16)}  ${relative(".", file)}\n`).join("");
+    return rows
+      .map(([file, ms]) => `${(ms / 1000).toFixed(1).padStart(16)}  ${relative(".", file)}\n`)
+      .join("");
   }
 
   summary(): string {
@@ -224,7 +226,8 @@ class Report {
 
   private onPass(data: Result<"test:pass">): string {
     const { file = ".", nesting, details } = data;
-    if (nesting === 0) this.millisecondsByFile.set(file, (this.millisecondsByFile.get(file) ?? 0) + details.duration_ms);
+    if (nesting === 0)
+      this.millisecondsByFile.set(file, (this.millisecondsByFile.get(file) ?? 0) + details.duration_ms);
     const reason = data.skip ?? data.todo;
     if (reason === FILTERED_OUT) return "";
     if (reason === undefined) {
