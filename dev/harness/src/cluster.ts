@@ -1,7 +1,7 @@
 /** Several members of a test that form a cluster, and what `etcdctl` reports about them. */
 import { mustRun } from "./command.ts";
 import { Member, type MemberOptions, type Scope } from "./member.ts";
-import { ours } from "./programs.ts";
+import { ours, upstream } from "./programs.ts";
 
 /** With these flags, a command of etcdctl waits for an election, also on a busy machine. */
 export const LONG_TIMEOUTS = ["--dial-timeout=1m", "--command-timeout=1m"];
@@ -16,12 +16,18 @@ export class Cluster {
   }
 
   /** The members are called `m1`, `m2` and so on. They are not started. */
-  static async create(count: number, options: MemberOptions): Promise<Cluster> {
+  static create(count: number, options: MemberOptions): Promise<Cluster> {
+    return Cluster.of(Array(count).fill(options));
+  }
+
+  /** Like `create`, with options for each member. */
+  static async of(options: readonly MemberOptions[]): Promise<Cluster> {
     const members: Member[] = [];
-    for (let i = 1; i <= count; i++) members.push(await Member.create({ ...options, name: `m${i}` }));
+    for (const [i, own] of options.entries())
+      members.push(await Member.create({ ...own, name: `m${i + 1}` }));
     const names = members.map(({ initialCluster }) => initialCluster).join();
     for (const member of members) member.initialCluster = names;
-    return new Cluster(members, options);
+    return new Cluster(members, options.at(-1)!);
   }
 
   /** Creates a cluster that is disposed of when the test ends. */
@@ -81,4 +87,9 @@ export class Cluster {
 /** Runs a command with only this member as its endpoint. Throws if it fails. */
 export async function etcdctl(member: Member, ...words: string[]): Promise<string> {
   return await mustRun(ours("etcdctl"), [...LONG_TIMEOUTS, `--endpoints=${member.clientUrl}`, ...words]);
+}
+
+/** Like `etcdctl`, with upstream's program. */
+export async function upstreamEtcdctl(member: Member, ...words: string[]): Promise<string> {
+  return await mustRun(upstream("etcdctl"), [...LONG_TIMEOUTS, `--endpoints=${member.clientUrl}`, ...words]);
 }

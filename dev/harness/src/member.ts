@@ -11,6 +11,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { metricAt, scrape } from "./metrics.ts";
 import { until } from "./polling.ts";
+import { ours } from "./programs.ts";
 import { type Exit, type ProcessOptions, ServerProcess } from "./server-process.ts";
 
 const READY_LINE = "ready to serve client requests";
@@ -205,6 +206,23 @@ export class Member {
   }
 }
 
+type MemberUse = (member: Member) => Promise<void>;
+
+/** Creates a member, ours by default, and disposes of it when `use` has settled. */
+export async function withMember(options: Partial<MemberOptions>, use: MemberUse): Promise<void> {
+  const member = await Member.create({ program: ours("etcd"), ...options });
+  try {
+    await use(member);
+  } finally {
+    await member.dispose();
+  }
+}
+
+/** Like `withMember`, but the member serves clients when `use` is called. */
+export function withStartedMember(options: Partial<MemberOptions>, use: MemberUse): Promise<void> {
+  return withMember(options, async (member) => use(await member.start()));
+}
+
 function withHost(url: string, host: string | undefined): string {
   return host === undefined ? url : url.replace(/\/\/.*:/, `//${host}:`);
 }
@@ -218,7 +236,8 @@ const PORT_MAX = 15_000;
 export async function freePort(): Promise<number> {
   for (;;) {
     const port = PORT_MIN + Math.floor(Math.random() * (PORT_MAX - PORT_MIN));
-    if ((await reserve(port)) && (await canBind(port))) return port;
+    const isReserved = await reserve(port);
+    if (isReserved && (await canBind(port))) return port;
   }
 }
 

@@ -9,7 +9,7 @@ import { Agent, type IncomingMessage, request } from "node:http";
 import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
 import { connect } from "node:net";
 import { test } from "node:test";
-import { Member, ours } from "@etcd-ts/harness";
+import { type Member, withStartedMember } from "@etcd-ts/harness";
 import {
   createCampaignRequest,
   createLeaseGrantRequest,
@@ -74,13 +74,7 @@ async function withMember(
   then: (member: Member) => Promise<void>,
 ): Promise<void> {
   const flags = clientScheme === "https" ? ["--auto-tls", ...LONG_TIMEOUTS] : LONG_TIMEOUTS;
-  const member = await Member.create({ program: ours("etcd"), clientScheme, flags });
-  try {
-    await member.start();
-    await then(member);
-  } finally {
-    await member.dispose();
-  }
+  await withStartedMember({ clientScheme, flags }, then);
 }
 
 /** Each writer puts one key after another until it gets no response. */

@@ -7,15 +7,19 @@ import assert from "node:assert/strict";
 import { cpSync, existsSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, test } from "node:test";
-import { Member, mustRun, ours, upstream, upstreamOf, withoutUpstream } from "@etcd-ts/harness";
+import {
+  upstreamEtcdctl as etcdctl,
+  Member,
+  mustRun,
+  ours,
+  upstream,
+  upstreamOf,
+  withoutUpstream,
+} from "@etcd-ts/harness";
 
 const skip = withoutUpstream("etcd", "etcdctl", "etcdutl", "benchmark");
 const SERVERS = { ours: ours("etcd"), upstream: upstream("etcd") };
 const TOOLS = { ours: ours("etcdutl"), upstream: upstream("etcdutl") };
-
-function etcdctl(member: Member, ...args: string[]): Promise<string> {
-  return mustRun(upstream("etcdctl"), ["--endpoints", member.clientUrl, ...args]);
-}
 
 async function hashAt(member: Member, revision: string): Promise<string | undefined> {
   const line = await etcdctl(member, "endpoint", "hashkv", "--rev", revision);

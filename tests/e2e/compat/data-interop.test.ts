@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { Member, type MemberOptions, mustRun, upstream, withoutUpstream } from "@etcd-ts/harness";
+import { upstreamEtcdctl as etcdctl, upstream, withMember, withoutUpstream } from "@etcd-ts/harness";
 import {
   dataDirectory,
   decodeV2Store,
@@ -24,19 +24,6 @@ import {
 
 const disk = new RealDisk();
 const skip = withoutUpstream("etcd", "etcdctl");
-
-function etcdctl(member: Member, ...args: string[]): Promise<string> {
-  return mustRun(upstream("etcdctl"), ["--endpoints", member.clientUrl, ...args]);
-}
-
-async function withMember(options: MemberOptions, body: (member: Member) => Promise<void>): Promise<void> {
-  const member = await Member.create(options);
-  try {
-    await body(member);
-  } finally {
-    await member.dispose();
-  }
-}
 
 describe("upstream's WAL", { skip }, () => {
   for (const signal of ["SIGTERM", "SIGKILL"] as const) {

@@ -13,7 +13,15 @@ import assert from "node:assert/strict";
 import { cpSync, existsSync, renameSync, rmSync } from "node:fs";
 import { describe, test } from "node:test";
 import { IS_LONG } from "@etcd-ts/base/testing";
-import { Member, mustRun, ours, upstream, upstreamOf, withoutUpstream } from "@etcd-ts/harness";
+import {
+  upstreamEtcdctl as etcdctl,
+  Member,
+  mustRun,
+  ours,
+  upstream,
+  upstreamOf,
+  withoutUpstream,
+} from "@etcd-ts/harness";
 import {
   AlarmRequestCodec,
   CompactionRequestCodec,
@@ -235,8 +243,4 @@ async function withClient<T>(member: Member, use: (client: KvClient) => Promise<
   } finally {
     client.close();
   }
-}
-
-function etcdctl(member: Member, ...args: string[]): Promise<string> {
-  return mustRun(upstream("etcdctl"), [`--endpoints=${member.clientUrl}`, ...args]);
 }

@@ -1,10 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { LONG_TIMEOUTS, Member, mustRun, ours, upstream, withoutUpstream } from "@etcd-ts/harness";
-
-function etcdctl(member: Member, ...words: string[]): Promise<string> {
-  return mustRun(upstream("etcdctl"), [...LONG_TIMEOUTS, `--endpoints=${member.clientUrl}`, ...words]);
-}
+import {
+  Cluster,
+  upstreamEtcdctl as etcdctl,
+  type Member,
+  ours,
+  upstream,
+  withoutUpstream,
+} from "@etcd-ts/harness";
 
 async function post(member: Member, path: string, body: object, token = ""): Promise<Response> {
   const headers: Record<string, string> = token === "" ? {} : { authorization: token };
@@ -23,13 +26,11 @@ async function logIn(member: Member): Promise<string> {
 test("a member of 3.7.1 and one of ours authorize users alike", {
   skip: withoutUpstream("etcd", "etcdctl"),
 }, async () => {
-  const theirs = await Member.create({ program: upstream("etcd"), name: "theirs" });
-  const own = await Member.create({ program: ours("etcd"), name: "own" });
-  const members = [theirs, own];
+  const cluster = await Cluster.of([{ program: upstream("etcd") }, { program: ours("etcd") }]);
+  const { members } = cluster;
+  const [theirs, own] = members as [Member, Member];
   try {
-    const names = members.map(({ initialCluster }) => initialCluster).join();
-    for (const member of members) member.initialCluster = names;
-    await Promise.all(members.map((member) => member.start()));
+    await cluster.start();
 
     for (const line of [
       "put k1 old",
@@ -63,6 +64,6 @@ test("a member of 3.7.1 and one of ours authorize users alike", {
       assert.equal(actual, expected, query);
     }
   } finally {
-    await Promise.all(members.map((member) => member.dispose()));
+    await cluster.dispose();
   }
 });

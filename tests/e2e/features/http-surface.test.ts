@@ -5,26 +5,12 @@
 import assert from "node:assert/strict";
 import { on, once } from "node:events";
 import { test } from "node:test";
-import { Member, type MemberOptions, ours } from "@etcd-ts/harness";
+import { type Member, withStartedMember } from "@etcd-ts/harness";
 import { services } from "@etcd-ts/proto";
 import { WebSocket } from "ws";
 
-async function withMember(
-  flags: readonly string[],
-  run: (member: Member) => Promise<void>,
-  options: Partial<MemberOptions> = {},
-): Promise<void> {
-  const member = await Member.create({ program: ours("etcd"), flags, ...options });
-  try {
-    await member.start();
-    await run(member);
-  } finally {
-    await member.dispose();
-  }
-}
-
 test("profiles use V8's formats, omit memory contents, and need --enable-pprof", async () => {
-  await withMember(["--enable-pprof"], async ({ clientUrl }) => {
+  await withStartedMember({ flags: ["--enable-pprof"] }, async ({ clientUrl }) => {
     const get = (path: string) => fetch(`${clientUrl}/debug/pprof/${path}`);
     const index = await (await get("")).text();
     for (const name of ["profile", "heap", "allocs", "trace", "cmdline"])
@@ -42,7 +28,7 @@ test("profiles use V8's formats, omit memory contents, and need --enable-pprof",
     assert.match(await (await get("cmdline")).text(), /etcd/);
     assert.equal((await get("nothing")).status, 404);
   });
-  await withMember([], async ({ clientUrl }) => {
+  await withStartedMember({}, async ({ clientUrl }) => {
     assert.equal((await fetch(`${clientUrl}/debug/pprof/`)).status, 404);
   });
 });
@@ -52,20 +38,20 @@ test("CORS allows any origin by default, and otherwise only the listed ones", as
     const response = await fetch(`${clientUrl}/version`, { headers: { Origin: origin } });
     return response.headers.get("access-control-allow-origin");
   };
-  await withMember([], async (member) => {
+  await withStartedMember({}, async (member) => {
     assert.equal(await send(member, "http://a.example:1"), "*");
     const preflight = await fetch(`${member.clientUrl}/v3/kv/put`, { method: "OPTIONS" });
     assert.deepEqual([preflight.status, await preflight.text()], [200, ""]);
     assert.equal(preflight.headers.get("access-control-allow-methods"), "POST, GET, OPTIONS, PUT, DELETE");
   });
-  await withMember(["--cors=http://a.example:1"], async (member) => {
+  await withStartedMember({ flags: ["--cors=http://a.example:1"] }, async (member) => {
     assert.equal(await send(member, "http://a.example:1"), "http://a.example:1");
     assert.equal(await send(member, "http://b.example:1"), null);
   });
 });
 
 test("the gateway's text mode works from put to watch", async () => {
-  await withMember([], async ({ clientUrl }) => {
+  await withStartedMember({}, async ({ clientUrl }) => {
     const post = async (path: string, body: object, init: RequestInit = {}) =>
       (await fetch(clientUrl + path, { method: "POST", body: JSON.stringify(body), ...init })).json();
     await post("/v3/kv/put?encoding=utf8", { key: "grüße", value: "世界" });
@@ -89,7 +75,7 @@ test("the gateway's text mode works from put to watch", async () => {
 });
 
 test("every gateway path accepts a WebSocket", async () => {
-  await withMember([], async ({ clientUrl }) => {
+  await withStartedMember({}, async ({ clientUrl }) => {
     const paths = services.flatMap(({ methods }) =>
       Object.values(methods).flatMap(({ gatewayPaths }) => [...gatewayPaths]),
     );
@@ -104,7 +90,7 @@ test("every gateway path accepts a WebSocket", async () => {
 
 for (const signal of ["SIGTERM", "SIGINT"] as const)
   test(`${signal} under load keeps acknowledged writes, and open streams do not delay the stop`, async () => {
-    await withMember([], async (member) => {
+    await withStartedMember({}, async (member) => {
       const { clientUrl } = member;
       const watch = new WebSocket(`${clientUrl.replace("http", "ws")}/v3/watch`);
       watch.on("error", () => undefined);

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { test } from "node:test";
-import { Member, ours } from "@etcd-ts/harness";
+import { type Member, withStartedMember } from "@etcd-ts/harness";
 
 const WRITERS = 20;
 /** Number of acknowledged puts before the stop. */
@@ -16,7 +16,7 @@ const LARGE_VALUES = 30;
 const LONG_TIMEOUTS = ["--election-timeout=50000", "--heartbeat-interval=100"];
 
 test("at a stop, a put through the gateway without a response is not stored", async () => {
-  await withMember(async (member) => {
+  await withStartedMember({ flags: LONG_TIMEOUTS }, async (member) => {
     const { acknowledged, unacknowledged } = await writeUntilStopped(member);
     await member.start();
     const found = await Promise.all([...acknowledged, ...unacknowledged].map((key) => isStored(member, key)));
@@ -28,7 +28,7 @@ test("at a stop, a put through the gateway without a response is not stored", as
 });
 
 test("at a stop, an idle connection ends at once, a large range arrives complete, and a watch gets its last line", async () => {
-  await withMember(async (member) => {
+  await withStartedMember({ flags: LONG_TIMEOUTS }, async (member) => {
     const value = Buffer.alloc(1_000_000).toString("base64");
     for (let i = 0; i < LARGE_VALUES; i++) {
       const key = Buffer.from(`l/${i}`).toString("base64");
@@ -51,16 +51,6 @@ test("at a stop, an idle connection ends at once, a large range arrives complete
     await ended;
   });
 });
-
-async function withMember(then: (member: Member) => Promise<void>): Promise<void> {
-  const member = await Member.create({ program: ours("etcd"), flags: LONG_TIMEOUTS });
-  try {
-    await member.start();
-    await then(member);
-  } finally {
-    await member.dispose();
-  }
-}
 
 /** Each writer puts one key after another until it gets no response. */
 async function writeUntilStopped(

@@ -7,31 +7,11 @@ import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import {
-  freePort,
-  Member,
-  type MemberOptions,
-  mustRun,
-  ours,
-  upstream,
-  withoutUpstream,
-} from "@etcd-ts/harness";
+import { freePort, mustRun, ours, upstream, withMember, withoutUpstream } from "@etcd-ts/harness";
 import { KvClient } from "../../fixtures/kv-client.ts";
 
 /** `/proc/net/tcp` counts in hundredths of a second. */
 const TICKS_A_SECOND = 100;
-
-async function withMember(
-  options: Partial<MemberOptions>,
-  then: (member: Member) => Promise<void>,
-): Promise<void> {
-  const member = await Member.create({ program: ours("etcd"), ...options });
-  try {
-    await then(member);
-  } finally {
-    await member.dispose();
-  }
-}
 
 test("an idle connection gets TCP keepalive probes every 30 seconds", {
   skip: process.platform !== "linux" && "only Linux reports socket timers",

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
-import { eventually, Member, type MemberOptions, metricAt, ours } from "@etcd-ts/harness";
+import { eventually, type Member, metricAt, ours, withMember } from "@etcd-ts/harness";
 
 interface Line {
   readonly level: string;
@@ -13,15 +13,6 @@ interface Line {
   readonly caller: string;
   readonly msg: string;
   readonly [field: string]: unknown;
-}
-
-async function withMember(options: Omit<MemberOptions, "program">, run: (member: Member) => Promise<void>) {
-  const member = await Member.create({ program: ours("etcd"), ...options });
-  try {
-    await run(member);
-  } finally {
-    await member.dispose();
-  }
 }
 
 function linesOf(log: string): Line[] {

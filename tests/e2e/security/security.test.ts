@@ -5,7 +5,7 @@ import { connect as connectHttp2 } from "node:http2";
 import { type RequestOptions, request } from "node:https";
 import { connect, type Socket } from "node:net";
 import { after, test } from "node:test";
-import { CertificateDirectory, freePort, Member, ours } from "@etcd-ts/harness";
+import { CertificateDirectory, freePort, Member, ours, withStartedMember } from "@etcd-ts/harness";
 import { TestAuthority, type TestCertificate } from "@etcd-ts/transport/testing";
 import { WebSocket } from "ws";
 
@@ -22,16 +22,6 @@ function identityFlags(authority: TestAuthority): readonly string[] {
     `--trusted-ca-file=${file("ca.pem", authority.cert)}`,
     "--client-cert-auth=true",
   ];
-}
-
-async function withMember(flags: readonly string[], then: (member: Member) => Promise<void>): Promise<void> {
-  const member = await Member.create({ program: ours("etcd"), clientScheme: "https", flags });
-  try {
-    await member.start();
-    await then(member);
-  } finally {
-    await member.dispose();
-  }
 }
 
 /** Whether the server accepts an HTTP/2 connection from this client. */
@@ -70,7 +60,7 @@ test("GHSA-3wh4-j44w-pg92: a revoked certificate is rejected by every listener f
     `--listen-client-http-urls=${http}`,
     `--listen-metrics-urls=${metrics}`,
   ];
-  await withMember(flags, async (member) => {
+  await withStartedMember({ clientScheme: "https", flags }, async (member) => {
     const urls = [http, metrics, member.clientUrl];
     for (const url of urls) assert.equal(await isLetIn(url, authority, bad), true, url);
     file("revoked.pem", authority.revoke([bad]));
@@ -85,7 +75,8 @@ test("GHSA-3wh4-j44w-pg92: a revoked certificate is rejected by every listener f
 test("each client listener reloads certificates and CAs, and keeps them if the next ones are invalid", async () => {
   const [first, second] = [new TestAuthority("the first"), new TestAuthority("the second")];
   const metrics = `https://127.0.0.1:${await freePort()}`;
-  await withMember([...identityFlags(first), `--listen-metrics-urls=${metrics}`], async (member) => {
+  const flags = [...identityFlags(first), `--listen-metrics-urls=${metrics}`];
+  await withStartedMember({ clientScheme: "https", flags }, async (member) => {
     const isServedBy = async (authority: TestAuthority) => {
       const client = { ca: authority.cert, ...authority.issue({}) };
       return [await send(`${member.clientUrl}/health`, client), await send(`${metrics}/health`, client)];
@@ -102,7 +93,7 @@ test("each client listener reloads certificates and CAs, and keeps them if the n
 
 test("GHSA-6vch-q96h-7gc3: stalled handshakes block no other client, and time out", async () => {
   const authority = new TestAuthority("the authority");
-  await withMember(identityFlags(authority), async (member) => {
+  await withStartedMember({ clientScheme: "https", flags: identityFlags(authority) }, async (member) => {
     const port = Number(new URL(member.clientUrl).port);
     const silent: Socket[] = Array.from({ length: 50 }, () => connect(port, "127.0.0.1"));
     const closed = silent.map((socket) => once(socket.resume(), "close"));

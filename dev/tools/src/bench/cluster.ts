@@ -1,24 +1,21 @@
 /** The members of one measured program, by their role. */
-import type { MemberOptions } from "@etcd-ts/harness";
-import { programOf, Server } from "./server.ts";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Cluster as HarnessCluster, type MemberOptions } from "@etcd-ts/harness";
+import { benchOptions, programOf, Server } from "./server.ts";
 
 const POLL_MS = 50;
 
 export class Cluster {
-  /** Known after `start`. */
+  /** `start` sets it. */
   leader!: Server;
-  /** Known after `startProxy`. */
+  /** `startProxy` sets it. */
   proxy!: Server;
   readonly members: Server[] = [];
 
   static async create(contender: string, size: number, options?: Partial<MemberOptions>) {
     const cluster = new Cluster();
-    for (let i = 1; i <= size; i++)
-      cluster.members.push(
-        await Server.create(contender, programOf(contender), { ...options, name: `m${i}` }),
-      );
-    const initialCluster = cluster.members.map(({ member }) => member.initialCluster).join();
-    for (const { member } of cluster.members) member.initialCluster = initialCluster;
+    const { members } = await HarnessCluster.create(size, benchOptions(programOf(contender), options));
+    cluster.members.push(...members.map((member) => new Server(contender, member)));
     return cluster;
   }
 
@@ -31,7 +28,7 @@ export class Cluster {
     for (;;) {
       for (const member of this.members)
         if (this.members.length === 1 || (await member.metric("etcd_server_is_leader")) === 1) return member;
-      await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+      await sleep(POLL_MS);
     }
   }
 

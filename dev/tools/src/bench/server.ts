@@ -14,6 +14,12 @@ export function programOf(contender: string): string {
   return contender === "ours" ? ours("etcd") : contender;
 }
 
+/** No measurement may end at the quota. */
+export function benchOptions(program: string, options: Partial<MemberOptions> = {}): MemberOptions {
+  const quota = options.proxy ? [] : [`--quota-backend-bytes=${2 ** 40}`];
+  return { ...options, program, flags: [...quota, ...(options.flags ?? [])] };
+}
+
 /** Creates a child of this process's control group, version 1 or 2. */
 export function memoryGroup(megabytes: number) {
   const groups = readFileSync("/proc/self/cgroup", "utf8");
@@ -35,14 +41,14 @@ export function memoryGroup(megabytes: number) {
   };
 }
 
-/** CPU seconds of all threads so far. */
+/** Returns the CPU seconds of all threads so far. */
 export function cpuSecondsOf(pid: number) {
   const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
 }
 
-/** Resident megabytes, now and at the peak. */
+/** Returns the resident megabytes, now and at the peak. */
 export function memoryOf(pid: number) {
   const status = readFileSync(`/proc/${pid}/status`, "utf8");
   const megabytes = (name: string) =>
@@ -57,7 +63,7 @@ export class Server {
   /** A temporary directory, which contains the data directory. */
   readonly dir: string;
 
-  private constructor(label: string, member: Member) {
+  constructor(label: string, member: Member) {
     this.label = label;
     this.member = member;
     this.url = member.clientUrl;
@@ -65,9 +71,7 @@ export class Server {
   }
 
   static async create(label: string, program: string, options: Partial<MemberOptions> = {}): Promise<Server> {
-    const quota = options.proxy ? [] : [`--quota-backend-bytes=${2 ** 40}`];
-    const flags = [...quota, ...(options.flags ?? [])];
-    return new Server(label, await Member.create({ ...options, program, flags }));
+    return new Server(label, await Member.create(benchOptions(program, options)));
   }
 
   /** Resolves to the seconds until the server served clients. */
@@ -111,15 +115,9 @@ export class Server {
     }).finally(() => session.destroy());
   }
 
-  /** The sum of a metric over all labels. */
-  async metric(name: string) {
-    const response = await fetch(`${this.url}/metrics`);
-    let sum = 0;
-    for (const line of (await response.text()).split("\n")) {
-      if (line.startsWith(name) && /[ {]/.test(line[name.length]!))
-        sum += Number(line.slice(line.lastIndexOf(" ")));
-    }
-    return sum;
+  /** The sum of a metric over its labels. Throws if it has no sample. */
+  metric(name: string) {
+    return this.member.metric(name);
   }
 
   memory() {

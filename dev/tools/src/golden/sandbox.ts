@@ -1,15 +1,12 @@
 /** The servers of one gRPC or HTTP case. */
 
-import { createHash } from "node:crypto";
-import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
-import http from "node:http";
-import https from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { freePort, Member, ServerProcess, until } from "@etcd-ts/harness";
 import type { Mask } from "./mask.ts";
+import { isSettled, maybeFetchJson, memberId } from "./member-state.ts";
 
 const CLUSTER_TOKEN = "golden";
 
@@ -17,22 +14,13 @@ const CLUSTER_TOKEN = "golden";
 export type Flags = Record<string, string | number | boolean | undefined>;
 type Env = NodeJS.ProcessEnv | undefined;
 
-// The id that a bootstrapped member gets: the first 8 bytes of SHA-1 over its peer URLs and the
-// cluster token.
-function memberId(peerUrl: string) {
-  return createHash("sha1")
-    .update(peerUrl + CLUSTER_TOKEN)
-    .digest()
-    .readBigUInt64BE(0);
-}
-
 /** A member whose command line is exactly `settings`, so that a case can omit any flag. */
 export class CaseMember extends Member {
   readonly clientPort: number;
   readonly peerPort: number;
-  /** Set if HTTP has a port of its own. */
+  /** This is undefined unless HTTP has a port of its own. */
   httpPort: number | undefined;
-  /** Set if gRPC calls go through a proxy. */
+  /** This is undefined unless gRPC calls go through a proxy. */
   proxyUrl: string | undefined;
   readonly settings: Flags;
   private readonly sandbox: Sandbox;
@@ -85,23 +73,8 @@ export class CaseMember extends Member {
   }
 }
 
-function isSettled({ etcdcluster, storage }: Record<string, string>) {
-  if (etcdcluster === "not_decided") return false;
-  return storage === undefined || storage === etcdcluster;
-}
-
-async function getVersion(scheme: string, port: number): Promise<Record<string, string> | undefined> {
-  const { get } = scheme === "https" ? https : http;
-  const options = { agent: false, rejectUnauthorized: false, signal: AbortSignal.timeout(2000) };
-  try {
-    // A failure after the header also rejects the reading of the body.
-    const request = get(`${scheme}://127.0.0.1:${port}/version`, options).on("error", () => {});
-    const [response] = await once(request, "response");
-    const body = (await response.toArray()).join("");
-    return response.statusCode === 200 ? JSON.parse(body) : undefined;
-  } catch {
-    return undefined;
-  }
+function getVersion(scheme: string, port: number) {
+  return maybeFetchJson(`${scheme}://127.0.0.1:${port}/version`);
 }
 
 /**
@@ -156,7 +129,8 @@ export class Sandbox {
    */
   async members(count: number, flags: Flags = {}, prefix = "m") {
     const ports = await Promise.all(Array.from({ length: count }, () => freePort()));
-    ports.sort((a, b) => (memberId(`http://127.0.0.1:${a}`) < memberId(`http://127.0.0.1:${b}`) ? -1 : 1));
+    const idOf = (port: number) => memberId([`http://127.0.0.1:${port}`], CLUSTER_TOKEN);
+    ports.sort((a, b) => (idOf(a) < idOf(b) ? -1 : 1));
     const initialCluster = ports.map((port, i) => `${prefix}${i + 1}=http://127.0.0.1:${port}`).join();
     const members = [];
     for (const [i, port] of ports.entries())

@@ -24,7 +24,8 @@ export function backupTo(target: "none" | "directory" | "s3" | "encrypted"): Sce
       await server.start();
       if (isOn) await server.member.logged("archived a snapshot");
       const puts = await loadFigures(server, { call: "random-put", keys: keys / 10, seconds });
-      return { ...titled("puts", puts), "lag s": await server.metric("etcd_backup_lag_seconds") };
+      const lagSeconds = isOn ? await server.metric("etcd_backup_lag_seconds") : 0;
+      return { ...titled("puts", puts), "lag s": lagSeconds };
     } finally {
       await s3?.dispose();
     }

@@ -9,7 +9,7 @@ import { connect, type Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 import { type ConnectionOptions, connect as connectTls, createSecureContext } from "node:tls";
-import { CertificateDirectory, freePort, Member } from "@etcd-ts/harness";
+import { CertificateDirectory, Cluster, freePort, type Member } from "@etcd-ts/harness";
 import { TestAuthority } from "@etcd-ts/transport/testing";
 import { Probe } from "./probe.ts";
 import { type Credentials, type Service, STAGES } from "./stages.ts";
@@ -166,12 +166,12 @@ class Target {
     const flags = [...this.tlsFlags, "--bcrypt-cost=4", "--auth-token-ttl=1000000", "--unsafe-no-fsync"];
     const listen = [...urls].map(([flag, list]) => `--listen-${flag}-urls=${list}`);
     const ports = [this.ports.get("client")!, this.ports.get("peer")!] as const;
-    const { members } = this;
-    members.push(await Member.create({ program, env: this.probe.env, ports, flags: [...flags, ...listen] }));
-    members.push(await Member.create({ program, name: "m2", flags }));
-    for (const it of members)
-      it.initialCluster = members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join();
-    await Promise.all(members.map((it) => it.start()));
+    const cluster = await Cluster.of([
+      { program, env: this.probe.env, ports, flags: [...flags, ...listen] },
+      { program, flags },
+    ]);
+    this.members.push(...cluster.members);
+    await cluster.start();
     const root = { name: "root", password: "secret" };
     await this.post("user/add", root);
     await this.post("user/grant", { user: "root", role: "root" });

@@ -5,7 +5,7 @@
 
 import { cpSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { GrpcSession, Member, ServerProcess, scratch, until } from "@etcd-ts/harness";
+import { Cluster, GrpcSession, Member, ServerProcess, scratch, until } from "@etcd-ts/harness";
 import { type Case, ROUTES } from "./case.ts";
 import { Probe, type Reading } from "./probe.ts";
 import { type Entrance, send } from "./send.ts";
@@ -57,15 +57,20 @@ export class Deployment {
   }
 
   async fill(): Promise<void> {
-    for (const name of ["m1", "m2"]) {
-      const [probe, dataDir] = [new Probe(), join(this.directory, "data", name)];
-      const options = { program: this.program, env: probe.env, name, dataDir, flags: FLAGS };
-      this.members.push({ server: await Member.create(options), probe });
-    }
-    const servers = this.members.map(({ server }) => server);
-    for (const it of servers)
-      it.initialCluster = servers.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join();
-    await Promise.all(servers.map((it) => it.start()));
+    const probes = [new Probe(), new Probe()];
+    const cluster = await Cluster.of(
+      probes.map(({ env }, i) => {
+        return {
+          program: this.program,
+          env,
+          dataDir: join(this.directory, "data", `m${i + 1}`),
+          flags: FLAGS,
+        };
+      }),
+    );
+    const servers = cluster.members;
+    this.members.push(...servers.map((server, i) => ({ server, probe: probes[i]! })));
+    await cluster.start();
     const session = new GrpcSession(servers[0]!.clientUrl);
     await fill(session).finally(() => session.close());
     await Promise.all(servers.map((it) => it.stop()));

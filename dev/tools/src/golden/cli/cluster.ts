@@ -9,11 +9,9 @@
  * by trying ports. So transcripts keep their layout and members their order.
  */
 
-import { createHash } from "node:crypto";
-import http from "node:http";
-import https from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
 import { canBind, freePort, Member, type MemberOptions } from "@etcd-ts/harness";
+import { hashToId, isSettled, maybeFetchJson, maybeFetchText, memberId } from "../member-state.ts";
 
 const START_TIMEOUT_MS = 120_000;
 const INITIAL_IDS = { lo: 1n << 60n, hi: 1n << 62n };
@@ -67,9 +65,9 @@ export class Cluster {
   private async ready(member: Member) {
     const deadline = Date.now() + START_TIMEOUT_MS;
     while (Date.now() < deadline && member.isRunning) {
-      const version = await this.get(member, "/version");
-      const health = await this.get(member, "/health");
-      if (health?.health === "true" && knowsItsVersions(version)) return;
+      const version = await maybeFetchJson(`${member.clientUrl}/version`);
+      const health = await maybeFetchJson(`${member.clientUrl}/health`);
+      if (health?.health === "true" && isSettled(version)) return;
       await sleep(50);
     }
     throw new Error(`server ${member.name} did not start:\n${member.log.slice(-2000)}`);
@@ -79,11 +77,11 @@ export class Cluster {
   async leadBy(member: Member) {
     if (this.members.length === 1) return;
     for (let attempt = 0; attempt < 100; attempt++) {
-      const status = await this.post(member, "/v3/maintenance/status", {});
+      const status = await maybeFetchJson(`${member.clientUrl}/v3/maintenance/status`, {});
       const leader = this.members.find((_, i) => String(this.ids[i]) === status?.leader);
       if (leader === member) return;
       if (leader)
-        await this.post(leader, "/v3/maintenance/transfer-leadership", {
+        await maybeFetchJson(`${leader.clientUrl}/v3/maintenance/transfer-leadership`, {
           targetID: String(this.ids[this.members.indexOf(member)]),
         });
       await sleep(100);
@@ -102,7 +100,7 @@ export class Cluster {
     await this.ready(member);
   }
 
-  // A new process for a member that "member add" has announced at peer URL(s).
+  /** Starts a member that `member add` has announced. */
   async join(name: string, peerPort: number, { learner }: { learner: boolean }) {
     const member = await this.add(name, peerPort);
     this.launch(member, "existing");
@@ -125,8 +123,10 @@ export class Cluster {
     return member;
   }
 
-  // Ports for the peer URLs of a member to be added: its id, computed for each
-  // of the next seconds (and without a token), must be larger than all before.
+  /**
+   * Chooses ports for the peer URLs of a member to be added. Its ID must be larger than all before,
+   * in whichever of the next seconds it is added.
+   */
   async newPeerPorts(count: number) {
     const hi = this.addedIdFloor + (ADDED_IDS.hi - ADDED_IDS.lo) / ADDED_MEMBERS_MAX;
     const now = Math.floor(Date.now() / 1000);
@@ -137,8 +137,7 @@ export class Cluster {
         (_, n) => base + (i % 14000) + n * (1 + Math.floor(i / 14000)),
       );
       const urls = ports.map((port) => `http://127.0.0.1:${port}`);
-      const good = (second: number) =>
-        within(memberId(urls, "", now + second), { lo: this.addedIdFloor, hi });
+      const good = (second: number) => within(memberId(urls, now + second), { lo: this.addedIdFloor, hi });
       if (![...Array(ADD_WINDOW_SECONDS).keys()].every(good)) continue;
       if (!(await canBind(ports[0]!))) continue;
       this.addedIdFloor = hi;
@@ -148,67 +147,16 @@ export class Cluster {
   }
 
   async watcherCount() {
-    const text = await this.request(this.members[0]!, "GET", "/metrics");
+    const text = await maybeFetchText(`${this.members[0]!.clientUrl}/metrics`);
     const match = /^etcd_debugging_mvcc_watcher_total (\d+)/m.exec(text ?? "");
     return match ? Number(match[1]) : undefined;
   }
-
-  async get(member: Member, path: string) {
-    return parseJson(await this.request(member, "GET", path));
-  }
-
-  async post(member: Member, path: string, body: object) {
-    return parseJson(await this.request(member, "POST", path, JSON.stringify(body)));
-  }
-
-  request(member: Member, method: string, path: string, body?: string): Promise<string | undefined> {
-    const options = {
-      method,
-      path,
-      timeout: 3000,
-      agent: false,
-      rejectUnauthorized: false,
-    };
-    return new Promise((resolve) => {
-      const request = (member.clientUrl.startsWith("https") ? https : http).request(
-        member.clientUrl,
-        options,
-        (response) => {
-          const chunks: Buffer[] = [];
-          response.on("data", (chunk) => chunks.push(chunk));
-          response.on("end", () => resolve(Buffer.concat(chunks).toString()));
-          response.on("error", () => resolve(undefined));
-        },
-      );
-      request.on("timeout", () => request.destroy());
-      request.on("error", () => resolve(undefined));
-      request.end(body);
-    });
-  }
-}
-
-// A server decides on the version of its cluster a moment after the start, and
-// brings its storage to that version up to 5 s later. (Only 3.7 reports the latter.)
-function knowsItsVersions(version: { etcdcluster?: string; storage?: string } | undefined) {
-  const minor = (text: string | undefined) => /^\d+\.\d+/.exec(text ?? "")?.[0];
-  const cluster = minor(version?.etcdcluster);
-  return cluster !== undefined && (version!.storage === undefined || minor(version!.storage) === cluster);
-}
-
-// --- ids ---
-
-function memberId(peerUrls: string[], token: string, unixSeconds: string | number = "") {
-  return firstEightBytes([...peerUrls].sort().join("") + token + unixSeconds);
 }
 
 function clusterId(memberIds: bigint[]) {
   const bytes = Buffer.alloc(8 * memberIds.length);
   for (const [i, id] of memberIds.entries()) bytes.writeBigUInt64BE(id, 8 * i);
-  return firstEightBytes(bytes);
-}
-
-function firstEightBytes(data: string | Buffer) {
-  return createHash("sha1").update(data).digest().readBigUInt64BE(0);
+  return hashToId(bytes);
 }
 
 function within(id: bigint, { lo, hi }: { lo: bigint; hi: bigint }) {
@@ -228,13 +176,5 @@ function chooseToken(peerUrls: string[]) {
     if (ids.length < peerUrls.length) continue;
     const id = clusterId(ids);
     if (within(id, { lo: INITIAL_IDS.lo, hi: ADDED_IDS.hi })) return { token, ids, clusterId: id };
-  }
-}
-
-function parseJson(text: string | undefined) {
-  try {
-    return JSON.parse(text ?? "");
-  } catch {
-    return undefined;
   }
 }
