@@ -16,7 +16,6 @@ export { LOADS, type Load } from "./crash-images/loads.ts";
 export { type Recording, record } from "./crash-images/recording.ts";
 export { type CrashImageResult, checkRecording } from "./crash-images/run-crash-images.ts";
 export { PLANTED_BUGS, type PlantedBug } from "./planted-bugs.ts";
-export { runSimulation, type SimulationOptions, type SimulationResult } from "./run-simulation.ts";
 export { GROUP_KEYS, OperationGenerator } from "./workload/clients.ts";
 export {
   History,

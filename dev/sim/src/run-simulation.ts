@@ -1,27 +1,24 @@
 /**
  * One run of a member under load. The member is crashed or stopped and restarted repeatedly.
  * At the end it is stopped, and the checkers examine everything. A run depends only on its seed.
+ * No peer makes up for what the disk loses, so this finds bugs of storage that a cluster hides.
  */
 
 import { errorMessage, SeededRandom } from "@etcd-ts/base";
-import { NO_END, ONE_KEY } from "@etcd-ts/server";
 import { checkDatabase } from "@etcd-ts/storage";
 import { type DiskOperation, FaultyDisk, type Intercept } from "@etcd-ts/storage/testing";
-import { checkAtomicity, checkDurability, compactedAtMost } from "./checkers/durability.ts";
-import { checkLeases } from "./checkers/leases.ts";
-import { checkLinearizability } from "./checkers/linearizability.ts";
+import { checkHistory } from "./checkers/history.ts";
 import { readRecords } from "./checkers/record.ts";
-import { checkTransactions } from "./checkers/transactions.ts";
-import { checkReceived, checkWatch } from "./checkers/watches.ts";
 import { CheckpointFault } from "./checkpoint-fault.ts";
 import { databaseFilter, diskFault } from "./disk-fault.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
 import { PowerCut, Scheduler } from "./scheduler.ts";
 import { SimulatedMember } from "./simulated-member.ts";
+import { DIRECTORY } from "./simulated-storage.ts";
 import { Client } from "./workload/clients.ts";
-import { History, type WatchHistory } from "./workload/history.ts";
+import { History } from "./workload/history.ts";
 import { LeaseHolder } from "./workload/lease-holder.ts";
-import { WatchingClient } from "./workload/watching-client.ts";
+import { startWatchingClients } from "./workload/watching-client.ts";
 
 export interface SimulationOptions {
   readonly seed: number;
@@ -31,7 +28,7 @@ export interface SimulationOptions {
 }
 
 export interface SimulationResult {
-  /** What the checkers found, or the failure that ended the run. Empty if there are no faults. */
+  /** What the checkers found, or the failure that ended the run. */
   readonly faults: readonly string[];
   readonly acknowledged: number;
   readonly revision: number;
@@ -39,8 +36,6 @@ export interface SimulationResult {
   readonly startsFromCheckpoint: number;
 }
 
-const DATABASE = "/sim.etcd/member/snap/db";
-const GROUP_KEYS = 24;
 /**
  * The workload has about a hundred keys with values of 200 bytes. These limits keep all, half, some
  * or none of them in memory.
@@ -52,8 +47,8 @@ const LEASE_HOLDERS = 3;
  */
 const STOPS_AMONG_ENDS = 4;
 /**
- * After the clients have finished: enough time for every lease to end, for every watcher to receive
- * all events, and for everything to be committed.
+ * After the clients have finished, this is enough time for every lease to end, for every watcher to
+ * receive all events, and for everything to be committed.
  */
 const QUIET_MS = 8000;
 
@@ -67,8 +62,7 @@ export function runSimulation(options: SimulationOptions): SimulationResult {
   member.valueBytesMax = VALUE_BYTES_MAX[options.seed % VALUE_BYTES_MAX.length]!;
   for (let i = 0; i < options.clients; i++) new Client(`c${i}`, scheduler, member, random, history).start();
   for (let i = 1; i <= LEASE_HOLDERS; i++) new LeaseHolder(i, scheduler, member, random, history).start();
-  for (const timeline of watchHistories(history))
-    new WatchingClient(timeline, scheduler, member, random).start();
+  startWatchingClients(scheduler, () => member, random, history);
   const faults: string[] = [];
   try {
     const leasesLeft = liveAndCrash(options, disk, power, scheduler, member, random, history, faults);
@@ -77,22 +71,14 @@ export function runSimulation(options: SimulationOptions): SimulationResult {
     faults.push(`the run ended: ${errorMessage(error)}`);
   }
   const acknowledged = history.entries.filter((entry) => entry.acknowledged !== undefined).length;
-  const records = faults.length === 0 ? readRecords(disk, DATABASE).length : 0;
+  const records = faults.length === 0 ? readRecords(disk, DIRECTORY.database).length : 0;
   const { startsFromCheckpoint } = member;
   return { faults, acknowledged, revision: history.revisionSeen, records, startsFromCheckpoint };
 }
 
-function watchHistories(history: History): WatchHistory[] {
-  return [
-    history.watch("watch of all", "\0", NO_END),
-    history.watch("watch of a group", "g0/", "g00"),
-    history.watch("watch of a key", "k/0", ONE_KEY),
-  ];
-}
-
 /** Cuts the power during the next changes that the member makes to its disk. */
 class PowerSwitch {
-  /** Number of changes before the power fails. Only those that `counts` accepts reduce it. */
+  /** The number of changes before the power fails. Only those that `counts` accepts reduce it. */
   private left = Number.POSITIVE_INFINITY;
   private counts: (operation: DiskOperation, kind: "database" | "other") => boolean = () => true;
 
@@ -100,8 +86,9 @@ class PowerSwitch {
     const isOfDatabase = databaseFilter();
     disk.intercept = (operation, index) => {
       const kind = isOfDatabase(operation) ? "database" : "other";
+      if (this.counts(operation, kind)) this.left--;
       // After the power has failed, no change happens any more.
-      if (this.left < 0 || (this.counts(operation, kind) && this.left-- === 0)) throw new PowerCut();
+      if (this.left < 0) throw new PowerCut();
       return fault(operation, index);
     };
   }
@@ -140,7 +127,8 @@ function liveAndCrash(
   for (let crash = 0; crash < options.crashes; crash++) {
     scheduler.runUntil(scheduler.nowMs + 100 + random.below(900));
     if (random.below(STOPS_AMONG_ENDS) === 0) {
-      if (!stop(member, faults)) return 0;
+      const isStopped = stop(member, faults);
+      if (!isStopped) return 0;
     } else {
       power.runUntilOff(scheduler, scheduler.nowMs + 500, random);
       member.crash();
@@ -149,7 +137,7 @@ function liveAndCrash(
     scheduler.runUntil(scheduler.nowMs + random.below(50));
     const known = history.revisionSeen;
     member.boot();
-    // Long enough to become the leader and to apply the log again.
+    // This is long enough to become the leader and to apply the log again.
     scheduler.runUntil(scheduler.nowMs + 1500);
     const revision = member.member!.store.currentRevision;
     if (revision < known)
@@ -171,16 +159,10 @@ function stop(member: SimulatedMember, faults: string[]): boolean {
 }
 
 function verify(disk: FaultyDisk, history: History, leasesLeft: number): string[] {
-  const page = checkDatabase(disk, DATABASE);
-  const records = readRecords(disk, DATABASE);
+  const page = checkDatabase(disk, DIRECTORY.database);
+  const records = readRecords(disk, DIRECTORY.database);
   return [
     ...page.problems.map(({ page: id, text }) => `page ${id}: ${text}`),
-    ...checkDurability(history, records),
-    ...checkAtomicity(history, records, GROUP_KEYS),
-    ...checkLinearizability(history, records),
-    ...checkTransactions(history, records),
-    ...checkLeases(history, records, leasesLeft),
-    ...history.watches.flatMap((timeline) => checkWatch(timeline, records, compactedAtMost(history))),
-    ...checkReceived(history.watches[0]!, history),
+    ...checkHistory(history, records, leasesLeft),
   ];
 }

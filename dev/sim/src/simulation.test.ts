@@ -11,7 +11,7 @@ const SEEDS = IS_LONG ? 5 : 2;
 const RESPONSES_MIN = 100 * OPTIONS.crashes;
 
 function repeatingLine(seed: number): string {
-  return `scripts/run dev/sim/src/main.ts --seed ${seed} --crashes ${OPTIONS.crashes} --clients ${OPTIONS.clients}`;
+  return `npm run sim -- crashes --seed ${seed} --crashes ${OPTIONS.crashes} --clients ${OPTIONS.clients}`;
 }
 
 test("a member that crashes at any moment loses no acknowledged write", () => {

@@ -278,7 +278,7 @@ test("a write that a stalled leader held does not land after a false hint has fa
 
 test("restarts and true, false or flapping hints end no lease early and lose no write", () => {
   for (let seed = 1; seed <= (IS_LONG ? 40 : 8); seed++)
-    assert.deepEqual(runFailover(seed).faults, [], `npm run sim -- --failovers 1 --seed ${seed}`);
+    assert.deepEqual(runFailover(seed).faults, [], `npm run sim -- failovers --seed ${seed}`);
 });
 
 test("responses that reach a rejected leader late do not make it renew leases for too long", () => {

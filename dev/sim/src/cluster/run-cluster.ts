@@ -7,27 +7,23 @@
 import { createHash } from "node:crypto";
 import { errorStack, type Random, SeededRandom } from "@etcd-ts/base";
 import type { Router } from "@etcd-ts/grpc";
-import { type Member, NO_END, ONE_KEY } from "@etcd-ts/server";
+import type { Member } from "@etcd-ts/server";
 import { checkDatabase, newestWalSnapshot, readWal } from "@etcd-ts/storage";
-import { checkAtomicity, checkDurability, compactedAtMost } from "../checkers/durability.ts";
-import { checkLeases } from "../checkers/leases.ts";
-import { checkLinearizability } from "../checkers/linearizability.ts";
+import { checkHistory } from "../checkers/history.ts";
 import { checkLocks } from "../checkers/locks.ts";
 import { checkPermissions, checkSameUsers, readUsers } from "../checkers/permissions.ts";
 import { readRecords, type StoredRecord } from "../checkers/record.ts";
-import { checkTransactions } from "../checkers/transactions.ts";
-import { checkReceived, checkWatch } from "../checkers/watches.ts";
 import type { PlantedBug } from "../planted-bugs.ts";
 import { Scheduler } from "../scheduler.ts";
 import { DIRECTORY } from "../simulated-storage.ts";
 import { Administrator } from "../workload/administrator.ts";
-import { Client, GROUP_KEYS } from "../workload/clients.ts";
+import { Client } from "../workload/clients.ts";
 import type { Endpoint } from "../workload/endpoint.ts";
 import { History } from "../workload/history.ts";
 import { LeaseHolder } from "../workload/lease-holder.ts";
 import { LockHolder } from "../workload/lock-holder.ts";
 import { RestrictedUser } from "../workload/restricted-user.ts";
-import { WatchingClient } from "../workload/watching-client.ts";
+import { startWatchingClients } from "../workload/watching-client.ts";
 import { ClusterObserver } from "./cluster-observer.ts";
 import { type ClusterPlan, describePlan, drawPlan } from "./cluster-plan.ts";
 import { convergence } from "./convergence.ts";
@@ -41,19 +37,19 @@ import { checkSlowSyncs } from "./slow-syncs.ts";
 
 export interface ClusterRunOptions {
   readonly seed: number;
-  /** Duration of the safety phase. */
+  /** The duration of the safety phase. */
   readonly safetyMs?: number;
   readonly bug?: PlantedBug;
   readonly plan?: Partial<ClusterPlan>;
-  /** Observes the run. For callers that need more than the result. */
+  /** A caller that needs more than the result passes its own observer. */
   readonly observer?: ClusterObserver;
 }
 
 export interface ClusterRunResult {
-  /** What the checkers found. Empty if there are no faults. */
+  /** What the checkers found, or the failure that ended the run. */
   readonly faults: readonly string[];
   readonly plan: string;
-  /** Number of successful operations during the safety phase. */
+  /** The number of successful operations during the safety phase. */
   readonly acknowledged: number;
   /** Whether there were enough successful operations and faults for the run to prove something. */
   readonly counts: boolean;
@@ -64,7 +60,7 @@ export interface ClusterRunResult {
   readonly hashesCompared: number;
   readonly virtualMs: number;
   readonly events: number;
-  /** Equal for equal runs. */
+  /** Equal runs have equal digests. */
   readonly digest: string;
 }
 
@@ -75,10 +71,7 @@ const CONVERGENCE_MS_MAX = 30_000;
 const HASH_PAUSE_MS = 700;
 const LEASE_HOLDERS = 2;
 const LOCK_HOLDERS = 3;
-/**
- * The lower limit of a client's timeout. Some clients wait long enough for a paused
- * member.
- */
+/** The lower limit of a client's timeout. Some clients wait long enough for a paused member. */
 const TIMEOUT_MS_MIN = 500;
 const TIMEOUT_MS_SPREAD = 3500;
 const STOP_MS_MAX = 10_000;
@@ -87,6 +80,16 @@ const DISTURBANCES_MIN = 3;
 
 export function runCluster(options: ClusterRunOptions): ClusterRunResult {
   return new ClusterRun(options).run();
+}
+
+/** Ends a run at faults after which further checks would mean nothing. */
+class RunFailure extends Error {
+  readonly faults: readonly string[];
+
+  constructor(...faults: string[]) {
+    super(faults.join("; "));
+    this.faults = faults;
+  }
 }
 
 class ClusterRun {
@@ -137,7 +140,8 @@ class ClusterRun {
     try {
       return this.live();
     } catch (error) {
-      this.faults.push(`the run ended: ${errorStack(error)}`);
+      if (error instanceof RunFailure) this.faults.push(...error.faults);
+      else this.faults.push(`the run ended: ${errorStack(error)}`);
       return [];
     }
   }
@@ -147,7 +151,7 @@ class ClusterRun {
     const { cluster, scheduler, random, counts, options, plan } = this;
     for (const member of cluster.members) member.boot();
     const isBegun = () => cluster.members.every(({ simulated }) => simulated.member?.isPublished === true);
-    if (!this.runUntil(isBegun, FIRST_LEADER_MS_MAX, "a new cluster has not begun to serve")) return [];
+    this.runUntil(isBegun, FIRST_LEADER_MS_MAX, () => "a new cluster has not begun to serve");
     this.startClients();
     this.requestHashes();
     const operator = new Operator(cluster, scheduler, random, counts);
@@ -160,15 +164,16 @@ class ClusterRun {
     const endMs = scheduler.nowMs + safetyMs;
     if (plan.clockJumpMs > 0)
       scheduler.after(random.below(safetyMs), () => disturbances.jumpClock(plan.clockJumpMs));
-    this.runUntil(() => scheduler.nowMs >= endMs, Number.POSITIVE_INFINITY, "");
+    while (scheduler.nowMs < endMs) this.runSlice();
     cluster.network.conditions = CALM;
     damage.end();
     disturbances.end();
     this.history.closed = true;
-    if (this.isOver || !this.converge()) return [];
-    if (random.below(3) === 0 && !this.survivesSlowSyncs()) return [];
+    if (cluster.failure !== undefined) throw new RunFailure(cluster.failure);
+    this.converge();
+    if (random.below(3) === 0) this.slowDownSyncs();
     operator.end();
-    if (!this.stop()) return [];
+    this.stop();
     return this.verify();
   }
 
@@ -187,12 +192,7 @@ class ClusterRun {
     const users = Array.from({ length: plan.users }, (_, i) => `user${i + 1}`);
     for (const user of users) new RestrictedUser(user, scheduler, endpoint(), random, history).start();
     if (users.length > 0) new Administrator(users, scheduler, endpoint(), random, history).start();
-    const timelines = [
-      history.watch("watch of all", "\0", NO_END),
-      history.watch("watch of a group", "g0/", "g00"),
-      history.watch("watch of a key", "k/0", ONE_KEY),
-    ];
-    for (const timeline of timelines) new WatchingClient(timeline, scheduler, endpoint(), random).start();
+    startWatchingClients(scheduler, endpoint, random, history);
   }
 
   private requestHashes(): void {
@@ -204,52 +204,49 @@ class ClusterRun {
     scheduler.after(HASH_PAUSE_MS, () => this.requestHashes());
   }
 
-  private converge(): boolean {
+  private converge(): void {
     const { cluster, history, random, scheduler, observer } = this;
     const serves = convergence(cluster, scheduler, history, random);
-    if (!this.runUntil(() => serves() === undefined, CONVERGENCE_MS_MAX, "")) {
-      if (!this.isOver) this.faults.push(`healed, the cluster does not converge: ${serves()}`);
-      return false;
-    }
+    this.runUntil(
+      () => serves() === undefined,
+      CONVERGENCE_MS_MAX,
+      () => `healed, the cluster does not converge: ${serves()}`,
+    );
     for (const { name, simulated } of cluster.members)
       simulated.dispatch((member) => observer.requestHash(name, member, 0));
     const hashes = observer.hashes.compared + cluster.members.length - 1;
-    return this.runUntil(
+    this.runUntil(
       () => observer.hashes.compared >= hashes,
       CONVERGENCE_MS_MAX,
-      "a HashKV got no response",
+      () => "a HashKV got no response",
     );
   }
 
   /** Slows down the syncs of one member or of all, to between 0.3 and 0.7 election timeouts. */
-  private survivesSlowSyncs(): boolean {
+  private slowDownSyncs(): void {
     const { cluster, scheduler, history, random, plan } = this;
     const all = cluster.members;
     const members = random.below(2) === 0 ? all : [all[random.below(all.length)]!];
     const delayMs = ((plan.settings.electionMs ?? 1000) * (3 + random.below(5))) / 10;
-    this.faults.push(...checkSlowSyncs(cluster, scheduler, history, { members, delayMs }));
-    return this.converge();
+    const faults = checkSlowSyncs(cluster, scheduler, history, { members, delayMs });
+    if (faults.length > 0) throw new RunFailure(...faults, ...this.failures);
+    this.converge();
   }
 
-  private stop(): boolean {
+  private stop(): void {
     const { members } = this.cluster;
     for (const member of members) member.stop();
     const isStopped = () => members.every((member) => !member.isStopping);
-    return this.runUntil(isStopped, STOP_MS_MAX, "a member was told to stop, and its stop has not ended");
+    this.runUntil(isStopped, STOP_MS_MAX, () => "a member was told to stop, and its stop has not ended");
   }
 
   private verify(): readonly StoredRecord[] {
     const { history, cluster, observer, faults } = this;
     for (const member of cluster.members) this.verifyDisk(member);
     const records = readRecords(cluster.members[0]!.disk, DIRECTORY.database);
-    const floor = compactedAtMost(history);
     faults.push(
       ...observer.faults,
-      ...checkDurability(history, records),
-      ...checkAtomicity(history, records, GROUP_KEYS),
-      ...checkLinearizability(history, records),
-      ...checkTransactions(history, records),
-      ...checkLeases(history, records, 0),
+      ...checkHistory(history, records, 0),
       ...checkLocks(history, records),
       ...checkPermissions(history, observer.commits.entries),
       ...checkSameUsers(
@@ -258,8 +255,6 @@ class ClusterRun {
           users: readUsers(disk, DIRECTORY.database),
         })),
       ),
-      ...history.watches.flatMap((timeline) => checkWatch(timeline, records, floor)),
-      ...checkReceived(history.watches[0]!, history),
     );
     return records;
   }
@@ -272,28 +267,25 @@ class ClusterRun {
     else this.observer.logs.add(readWal(disk, DIRECTORY.wal, snapshot).entries, snapshot.term);
   }
 
-  private get isOver(): boolean {
-    return this.faults.length > 0 || this.cluster.failure !== undefined;
+  /** What the checkers that observe the run have found, and the failure of a member. */
+  private get failures(): readonly string[] {
+    return this.observer.faults.concat(this.cluster.failure ?? []);
   }
 
-  /**
-   * Returns false if the condition was not reached in time, or if the run has ended. `fault` is the
-   * message for that; if it is empty, the caller reports it.
-   */
-  private runUntil(isReached: () => boolean, timeMsMax: number, fault: string): boolean {
-    const { scheduler, cluster, observer, faults } = this;
+  /** Throws if a fault is found meanwhile, or with `describeTimeout` if the time runs out. */
+  private runUntil(isReached: () => boolean, timeMsMax: number, describeTimeout: () => string): void {
+    const { scheduler } = this;
     const endMs = scheduler.nowMs + timeMsMax;
     while (!isReached()) {
-      if (scheduler.nowMs >= endMs) {
-        if (fault !== "") faults.push(fault);
-        return false;
-      }
-      scheduler.runUntil(scheduler.nowMs + SLICE_MS);
-      if (observer.faults.length > 0) faults.push(...observer.faults);
-      if (cluster.failure !== undefined) faults.push(cluster.failure);
-      if (this.isOver) return false;
+      if (scheduler.nowMs >= endMs) throw new RunFailure(describeTimeout());
+      this.runSlice();
     }
-    return true;
+  }
+
+  private runSlice(): void {
+    this.scheduler.runUntil(this.scheduler.nowMs + SLICE_MS);
+    const { failures } = this;
+    if (failures.length > 0) throw new RunFailure(...failures);
   }
 }
 

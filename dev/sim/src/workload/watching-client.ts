@@ -18,12 +18,11 @@ import {
   type WatchResponse,
   WatchService,
 } from "@etcd-ts/proto";
-import type { Member } from "@etcd-ts/server";
-import { NO_END, ONE_KEY } from "@etcd-ts/server";
+import { type Member, NO_END, ONE_KEY } from "@etcd-ts/server";
 import type { Scheduler } from "../scheduler.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { asRoot } from "./endpoint.ts";
-import type { WatchedEvent, WatchHistory } from "./history.ts";
+import type { History, WatchedEvent, WatchHistory } from "./history.ts";
 
 /** How often it checks whether its member was restarted. */
 const POLL_MS = 20;
@@ -155,4 +154,19 @@ function eventOf(bytes: Uint8Array): WatchedEvent {
   const kv = decodeKeyValue(event.kv!);
   const value = event.type === EventType.DELETE ? undefined : utf8String(kv.value);
   return { revision: kv.modRevision, key: keyString(kv.key), value };
+}
+
+/** Starts watchers of all keys, of a group and of one key. */
+export function startWatchingClients(
+  scheduler: Scheduler,
+  connect: () => Endpoint,
+  random: Random,
+  history: History,
+): void {
+  const timelines = [
+    history.watch("watch of all", "\0", NO_END),
+    history.watch("watch of a group", "g0/", "g00"),
+    history.watch("watch of a key", "k/0", ONE_KEY),
+  ];
+  for (const timeline of timelines) new WatchingClient(timeline, scheduler, connect(), random).start();
 }
