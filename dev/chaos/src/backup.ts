@@ -34,9 +34,6 @@ interface BackupOptions {
 export class ChaosBackup {
   /** The members' settings. Upstream ignores them. */
   readonly env: Readonly<Record<string, string>>;
-  private readonly options: BackupOptions;
-  private readonly url: string;
-  private readonly archive: Archive;
   /** The highest revision that clients had seen at each time. */
   private readonly samples: { readonly atMs: number; readonly revision: number }[] = [];
   private readonly ending = new AbortController();
@@ -46,10 +43,12 @@ export class ChaosBackup {
   private longestLossMs = 0;
   private longestCatchUpMs = 0;
 
-  private constructor(options: BackupOptions, url: string, archive: Archive, recipient: string) {
-    this.options = options;
-    this.url = url;
-    this.archive = archive;
+  private constructor(
+    private readonly options: BackupOptions,
+    private readonly url: string,
+    private readonly archive: Archive,
+    recipient: string,
+  ) {
     const settings = { ETCD_BACKUP_RECIPIENTS: recipient, ETCD_BACKUP_SNAPSHOT_INTERVAL: "1m" };
     this.env = {
       ...S3_ENV,

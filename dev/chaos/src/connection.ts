@@ -22,15 +22,13 @@ export interface Identity {
 }
 
 export class Connection {
-  private readonly host: Host;
-  private readonly identity: Identity;
   private current: { readonly address: string; readonly client: Client } | undefined;
   private token: Promise<string> | undefined;
 
-  constructor(host: Host, identity: Identity) {
-    this.host = host;
-    this.identity = identity;
-  }
+  constructor(
+    private readonly host: Host,
+    private readonly identity: Identity,
+  ) {}
 
   /** Sends one request and returns the first response. Rejects with a `ServiceError`. */
   async call<Request, Response>(

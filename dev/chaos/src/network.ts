@@ -20,15 +20,13 @@ const DELAY_TABLE = 100;
 export type Undo = () => void;
 
 export class Host {
-  readonly index: number;
   readonly name: string;
   readonly dnsName: string;
   /** The router's end of the link. */
   readonly link: string;
   private moves = 0;
 
-  constructor(index: number) {
-    this.index = index;
+  constructor(readonly index: number) {
     this.name = `m${index}`;
     this.dnsName = `${this.name}.chaos.test`;
     this.link = `link${index}`;

@@ -44,15 +44,12 @@ export class Workload {
   private longestOutageMs = 0;
   private leaseCount = 0n;
   private readonly clients: Promise<void>[] = [];
-  private readonly machines: readonly Machine[];
-  private readonly random: Random;
-  private readonly onViolation: (description: string) => void;
 
-  constructor(machines: readonly Machine[], random: Random, onViolation: (description: string) => void) {
-    this.machines = machines;
-    this.random = random;
-    this.onViolation = onViolation;
-  }
+  constructor(
+    private readonly machines: readonly Machine[],
+    private readonly random: Random,
+    private readonly onViolation: (description: string) => void,
+  ) {}
 
   start(): void {
     for (const machine of this.machines) {

@@ -7,13 +7,10 @@ import { ours, upstream } from "./programs.ts";
 export const LONG_TIMEOUTS = ["--dial-timeout=1m", "--command-timeout=1m"];
 
 export class Cluster {
-  readonly members: Member[];
-  private readonly options: MemberOptions;
-
-  private constructor(members: Member[], options: MemberOptions) {
-    this.members = members;
-    this.options = options;
-  }
+  private constructor(
+    readonly members: Member[],
+    private readonly options: MemberOptions,
+  ) {}
 
   /** The members are called `m1`, `m2` and so on. They are not started. */
   static create(count: number, options: MemberOptions): Promise<Cluster> {

@@ -37,16 +37,13 @@ export const UNDISTURBED: SimulatedProcess = {
 };
 
 export class IncarnationClock implements HostClock {
-  private readonly scheduler: Scheduler;
-  private readonly random: Random;
-  private readonly process: SimulatedProcess;
   private ended = false;
 
-  constructor(scheduler: Scheduler, random: Random, process: SimulatedProcess) {
-    this.scheduler = scheduler;
-    this.random = random;
-    this.process = process;
-  }
+  constructor(
+    private readonly scheduler: Scheduler,
+    private readonly random: Random,
+    private readonly process: SimulatedProcess,
+  ) {}
 
   nowMs(): number {
     const { clockRate, clockAheadMs } = this.process;

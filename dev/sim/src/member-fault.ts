@@ -111,11 +111,7 @@ export function plantInHandler(bug: PlantedBug | undefined, row: MethodRow): Met
 
 /** Sends the last event of a response in a response of its own. */
 class SplittingSink implements WatchSink {
-  private readonly sink: WatchSink;
-
-  constructor(sink: WatchSink) {
-    this.sink = sink;
-  }
+  constructor(private readonly sink: WatchSink) {}
 
   get queuedBytes(): number {
     return this.sink.queuedBytes;

@@ -100,11 +100,6 @@ export class MemberIncarnation {
   readonly loop: TurnLoop;
   /** Whether the index came from a checkpoint, so that the values are not in memory. */
   isCold = false;
-  private readonly disk: FaultyDisk;
-  private readonly random: Random;
-  private readonly bug: PlantedBug | undefined;
-  private readonly place: MemberPlace;
-  private readonly options: IncarnationOptions;
   private readonly settings: MemberSettings;
   private readonly clock: IncarnationClock;
   private readonly host: MemberHost;
@@ -115,17 +110,12 @@ export class MemberIncarnation {
 
   constructor(
     scheduler: Scheduler,
-    disk: FaultyDisk,
-    random: Random,
-    bug: PlantedBug | undefined,
-    place: MemberPlace,
-    options: IncarnationOptions,
+    private readonly disk: FaultyDisk,
+    private readonly random: Random,
+    private readonly bug: PlantedBug | undefined,
+    private readonly place: MemberPlace,
+    private readonly options: IncarnationOptions,
   ) {
-    this.disk = disk;
-    this.random = random;
-    this.bug = bug;
-    this.place = place;
-    this.options = options;
     this.clock = new IncarnationClock(scheduler, random, place.process);
     const { valueBytesMax } = options;
     const usual = settingsOf(random, valueBytesMax);

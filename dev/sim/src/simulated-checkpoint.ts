@@ -28,28 +28,17 @@ import type { PlantedBug } from "./planted-bugs.ts";
 const WORK_MS_MAX = 20;
 
 export class SimulatedCheckpoint implements CheckpointPort {
-  private readonly disk: FaultyDisk;
-  private readonly directory: DataDirectory;
-  private readonly pageBytes: number;
-  private readonly emit: (event: MemberEvent) => void;
-  private readonly clock: IncarnationClock;
   /** Commands that the thread has not executed yet. */
   private readonly work: (() => void)[] = [];
   private writing: CheckpointWriting | undefined;
 
   constructor(
-    disk: FaultyDisk,
-    directory: DataDirectory,
-    pageBytes: number,
-    clock: IncarnationClock,
-    emit: (event: MemberEvent) => void,
-  ) {
-    this.disk = disk;
-    this.directory = directory;
-    this.pageBytes = pageBytes;
-    this.clock = clock;
-    this.emit = emit;
-  }
+    private readonly disk: FaultyDisk,
+    private readonly directory: DataDirectory,
+    private readonly pageBytes: number,
+    private readonly clock: IncarnationClock,
+    private readonly emit: (event: MemberEvent) => void,
+  ) {}
 
   execute(command: CheckpointCommand): void {
     this.inTurn(() => {

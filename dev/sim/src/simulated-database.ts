@@ -34,11 +34,6 @@ interface FreedPages {
 }
 
 export class SimulatedDatabase implements DatabasePort {
-  private readonly storage: InlineStorage;
-  private readonly clock: IncarnationClock;
-  private readonly random: Random;
-  private readonly bug: PlantedBug | undefined;
-  private readonly emit: (event: MemberEvent) => void;
   /** Reports on their way to the event loop. They arrive in order. */
   private readonly reports: MemberEvent[] = [];
   /** Job number of the current defragmentation. */
@@ -50,26 +45,16 @@ export class SimulatedDatabase implements DatabasePort {
   private afterCommit: (() => void) | undefined;
   /** The open snapshots, by their job numbers. */
   private readonly snapshots = new Map<number, PageStream>();
-  private readonly disk: Disk;
-  private readonly directory: DataDirectory;
 
   constructor(
-    disk: Disk,
-    directory: DataDirectory,
-    storage: InlineStorage,
-    clock: IncarnationClock,
-    random: Random,
-    bug: PlantedBug | undefined,
-    emit: (event: MemberEvent) => void,
-  ) {
-    this.disk = disk;
-    this.directory = directory;
-    this.storage = storage;
-    this.clock = clock;
-    this.random = random;
-    this.bug = bug;
-    this.emit = emit;
-  }
+    private readonly disk: Disk,
+    private readonly directory: DataDirectory,
+    private readonly storage: InlineStorage,
+    private readonly clock: IncarnationClock,
+    private readonly random: Random,
+    private readonly bug: PlantedBug | undefined,
+    private readonly emit: (event: MemberEvent) => void,
+  ) {}
 
   commit(batch: CommitBatch): void {
     const posted =

@@ -12,18 +12,17 @@ const REPORT_MS_MAX = 1;
 
 export class SimulatedLog implements WalWriter {
   synced = 0;
-  private readonly clock: IncarnationClock;
   private readonly writer: InlineWalWriter;
-  private readonly listener: WalListener;
-  private readonly bug: PlantedBug | undefined;
   private isPlanned = false;
   private syncEndsAtMs = 0;
   private onClosed: (() => void) | undefined;
 
-  constructor(wal: Wal, clock: IncarnationClock, bug: PlantedBug | undefined, listener: WalListener) {
-    this.clock = clock;
-    this.bug = bug;
-    this.listener = listener;
+  constructor(
+    wal: Wal,
+    private readonly clock: IncarnationClock,
+    private readonly bug: PlantedBug | undefined,
+    private readonly listener: WalListener,
+  ) {
     this.writer = new InlineWalWriter(wal, {
       onSynced: (upTo) => this.afterSync(() => clock.within(REPORT_MS_MAX, () => this.report(upTo))),
       onFailure: (error) => {

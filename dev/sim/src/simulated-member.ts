@@ -19,11 +19,6 @@ import type { Scheduler } from "./scheduler.ts";
 const STOP_MS_MAX = 10_000;
 
 export class SimulatedMember {
-  private readonly scheduler: Scheduler;
-  private readonly disk: FaultyDisk;
-  private readonly random: Random;
-  private readonly bug: PlantedBug | undefined;
-  private readonly place: MemberPlace;
   private incarnation: MemberIncarnation | undefined;
   /** An incarnation that is stopping and can no longer be reached. */
   private ending: MemberIncarnation | undefined;
@@ -37,18 +32,12 @@ export class SimulatedMember {
   valueBytesMax = Number.POSITIVE_INFINITY;
 
   constructor(
-    scheduler: Scheduler,
-    disk: FaultyDisk,
-    random: Random,
-    bug: PlantedBug | undefined,
-    place: MemberPlace = ALONE,
-  ) {
-    this.scheduler = scheduler;
-    this.disk = disk;
-    this.random = random;
-    this.bug = bug;
-    this.place = place;
-  }
+    private readonly scheduler: Scheduler,
+    private readonly disk: FaultyDisk,
+    private readonly random: Random,
+    private readonly bug: PlantedBug | undefined,
+    private readonly place: MemberPlace = ALONE,
+  ) {}
 
   /** Undefined while it is down. */
   get member(): Member | undefined {

@@ -51,7 +51,6 @@ const UNREAD_BYTES_MIN = 65_536;
 const SHED_SHARE = 1 / 64;
 
 export class ByteBudget {
-  readonly bytesMax: number;
   heldBytes = 0;
   /** The part of `heldBytes` that is released when clients read their responses. */
   unreadBytes = 0;
@@ -69,9 +68,7 @@ export class ByteBudget {
   private readonly accounts = new Set<ByteAccount>();
   private untilSearch = 0;
 
-  constructor(bytesMax: number) {
-    this.bytesMax = bytesMax;
-  }
+  constructor(readonly bytesMax: number) {}
 
   /**
    * `onCutOff` must end the connection before it returns. Without `shed`, the connection has one
@@ -295,19 +292,18 @@ export class ByteAccount {
   unreadBytes = 0;
   /** What the client has yet to read of the amount that `expectReading` asked for. */
   dueBytes = 0;
-  readonly shed: ShedCalls | undefined;
   /** A closed account counts nothing, so late releases are harmless. */
   closed = false;
   /** The budget's `takenBytes` when this account took its bytes, on average. */
   private takenAt = 0;
-  private readonly budget: ByteBudget;
-  private readonly onCutOff: () => void;
   private readonly owner: ByteOwner | undefined;
 
-  constructor(budget: ByteBudget, onCutOff: () => void, shed: ShedCalls | undefined, owner?: ByteOwner) {
-    this.budget = budget;
-    this.shed = shed;
-    this.onCutOff = onCutOff;
+  constructor(
+    private readonly budget: ByteBudget,
+    private readonly onCutOff: () => void,
+    readonly shed: ShedCalls | undefined,
+    owner?: ByteOwner,
+  ) {
     this.owner = owner;
   }
 
@@ -377,12 +373,9 @@ export class ByteAccount {
 
 /** Counts the memory that one request uses, on the account of its connection. */
 export class ByteReservation {
-  private readonly account: ByteAccount;
   private bytes = 0;
 
-  constructor(account: ByteAccount) {
-    this.account = account;
-  }
+  constructor(private readonly account: ByteAccount) {}
 
   /** This can close the connection. */
   set(bytes: number): void {

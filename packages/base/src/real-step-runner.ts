@@ -36,12 +36,10 @@ export class StepRunner extends TimeSlice {
     },
     () => this.schedule(),
   );
-  private readonly options: StepRunnerOptions;
   private isScheduled = false;
 
-  constructor(options: StepRunnerOptions = {}) {
+  constructor(private readonly options: StepRunnerOptions = {}) {
     super(options.clock ?? REAL_CLOCK, TURN_MS);
-    this.options = options;
   }
 
   /**

@@ -33,12 +33,10 @@ export function startTicker(intervalMs: number, run: () => void): Ticker {
 
 class SharedTimer {
   readonly subscribers = new Set<{ run(): void }>();
-  private readonly intervalMs: number;
   private dueMs: number;
   private timeout: NodeJS.Timeout;
 
-  constructor(intervalMs: number) {
-    this.intervalMs = intervalMs;
+  constructor(private readonly intervalMs: number) {
     this.dueMs = performance.now() + intervalMs;
     this.timeout = setTimeout(() => this.tick(), intervalMs);
   }

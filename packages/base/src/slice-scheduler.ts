@@ -14,15 +14,13 @@ const CARRIED_TURNS_MAX = 16;
 
 /** The time that one kind of work may use in one turn. */
 export class TimeSlice {
-  private readonly clock: Pick<Clock, "nowMs">;
-  private readonly budgetMs: number;
   private timedMs = 0;
   private startedAtMs: number | undefined = undefined;
 
-  constructor(clock: Pick<Clock, "nowMs">, budgetMs: number) {
-    this.clock = clock;
-    this.budgetMs = budgetMs;
-  }
+  constructor(
+    private readonly clock: Pick<Clock, "nowMs">,
+    private readonly budgetMs: number,
+  ) {}
 
   get usedMs(): number {
     return this.startedAtMs === undefined ? this.timedMs : this.clock.nowMs() - this.startedAtMs;
@@ -61,19 +59,16 @@ export class TimeSlice {
 /** Tasks that continue in a later turn. Their clients are served round-robin. */
 export class SliceScheduler<Task> {
   private readonly tasks = new FairQueue<unknown, Task>();
-  private readonly slice: Pick<TimeSlice, "isSpent">;
-  private readonly runTask: (task: Task) => void;
-  private readonly requestTurn: () => void;
 
   /**
    * `runTask` runs one slice of a task, and adds the task again if it has more to do. After
    * `requestTurn`, the owner must call `run` in a later turn.
    */
-  constructor(slice: Pick<TimeSlice, "isSpent">, runTask: (task: Task) => void, requestTurn: () => void) {
-    this.slice = slice;
-    this.runTask = runTask;
-    this.requestTurn = requestTurn;
-  }
+  constructor(
+    private readonly slice: Pick<TimeSlice, "isSpent">,
+    private readonly runTask: (task: Task) => void,
+    private readonly requestTurn: () => void,
+  ) {}
 
   get length(): number {
     return this.tasks.length;

@@ -7,11 +7,8 @@ export class SlicedSort<T> {
    * A binary heap of the slices by their next item, which is the last one: taking it is cheap.
    */
   private readonly slices: T[][] = [];
-  private readonly isBefore: (a: T, b: T) => boolean;
 
-  constructor(isBefore: (a: T, b: T) => boolean) {
-    this.isBefore = isBefore;
-  }
+  constructor(private readonly isBefore: (a: T, b: T) => boolean) {}
 
   /**
    * The slice belongs to the sort from now on. All slices must be added before the first `take`.

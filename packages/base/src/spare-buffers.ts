@@ -7,11 +7,8 @@
 
 export class SpareBuffers<T extends { readonly byteLength: number }> {
   private pool: WeakRef<{ readonly buffers: T[]; bytes: number }> | undefined;
-  private readonly bytesMax: number;
 
-  constructor(bytesMax: number) {
-    this.bytesMax = bytesMax;
-  }
+  constructor(private readonly bytesMax: number) {}
 
   /** Returns a buffer of exactly this size, with arbitrary contents, if there is one. */
   take(byteLength: number): T | undefined {

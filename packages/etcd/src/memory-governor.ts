@@ -51,8 +51,6 @@ export interface Runtime {
 }
 
 export class MemoryGovernor {
-  private readonly limitBytes: number;
-  private readonly runtime: Runtime;
   private last = { atMs: 0, busyMs: 0, cpuMs: 0 };
   private collectedAtMs = 0;
   private releaseAtMs = QUIET_MS;
@@ -63,9 +61,10 @@ export class MemoryGovernor {
   private lowBytes: number;
   private isTrimDue = false;
 
-  constructor(limitBytes: number, runtime: Runtime) {
-    this.limitBytes = limitBytes;
-    this.runtime = runtime;
+  constructor(
+    private readonly limitBytes: number,
+    private readonly runtime: Runtime,
+  ) {
     this.lowBytes = runtime.residentBytes() + START_BYTES;
   }
 

@@ -30,10 +30,8 @@ export class Http1Exchange implements Exchange {
   onDisconnect: () => void = ignore;
   onDrain: () => void = ignore;
   readonly hijack: () => TakenSocket;
-  private readonly request: ServedRequest;
 
-  constructor(request: ServedRequest) {
-    this.request = request;
+  constructor(private readonly request: ServedRequest) {
     this.method = request.head.method;
     this.target = request.head.target;
     this.host = request.head.host;

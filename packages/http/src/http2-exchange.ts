@@ -25,10 +25,8 @@ export class Http2Exchange implements Exchange {
   readonly hijack = undefined;
   readonly account: ByteAccount;
   private body: BodyCollector | undefined;
-  private readonly request: HttpRequest;
 
-  constructor(request: HttpRequest) {
-    this.request = request;
+  constructor(private readonly request: HttpRequest) {
     this.method = request.method;
     this.target = request.path;
     this.host = request.authority;

@@ -35,13 +35,11 @@ const CHUNK_OVERHEAD_BYTES = 200;
 const ANONYMOUS_FRAGMENTS_MAX = 64;
 
 export class GatewaySockets {
-  private readonly gateway: Gateway;
   private readonly sockets: WebSocketServer;
   /** Handles each chunk within the step of its gate, which counts the time. */
   private readonly anonymousSockets: WebSocketServer;
 
-  constructor(gateway: Gateway) {
-    this.gateway = gateway;
+  constructor(private readonly gateway: Gateway) {
     const maxPayload = gateway.parts.server.options.maxReceiveMessageBytes * TOKEN_BYTES_FACTOR;
     const partsMax = Math.max(SOCKET_PARTS_MAX, Math.ceil(maxPayload / SOCKET_PART_BYTES));
     const options = {

@@ -51,8 +51,6 @@ interface StreamOwner {
 
 export class GatewayStream implements BodyListener, JsonTarget, OpenEndedCall, RequestConsumer, StreamSink {
   readonly account: ByteAccount;
-  private readonly gateway: StreamOwner;
-  private readonly transport: StreamTransport;
   private readonly responseForm: PrintForm;
   private readonly requests: RequestSequence;
   private readonly writer: JsonWriter;
@@ -60,16 +58,14 @@ export class GatewayStream implements BodyListener, JsonTarget, OpenEndedCall, R
   private hasRequests = false;
 
   constructor(
-    gateway: StreamOwner,
-    transport: StreamTransport,
+    private readonly gateway: StreamOwner,
+    private readonly transport: StreamTransport,
     path: string,
     context: CallContext,
     forms: StreamForms,
   ) {
     const { faults } = gateway;
     const scheduler = gateway.schedulerFor(transport.peer);
-    this.gateway = gateway;
-    this.transport = transport;
     this.account = transport.account;
     this.responseForm = forms.responses;
     this.requests = new RequestSequence(this, forms.requests, scheduler);
@@ -195,15 +191,13 @@ export class GatewayStream implements BodyListener, JsonTarget, OpenEndedCall, R
  * line, so that a call that fails at once can have the HTTP status of its error.
  */
 export class HttpStreamTransport implements StreamTransport {
-  private readonly exchange: Exchange;
-  private readonly headers: HeaderFields;
   private isBegun = false;
 
   /** `headers` are for a response with lines. */
-  constructor(exchange: Exchange, headers: HeaderFields) {
-    this.exchange = exchange;
-    this.headers = headers;
-  }
+  constructor(
+    private readonly exchange: Exchange,
+    private readonly headers: HeaderFields,
+  ) {}
 
   get peer(): Peer {
     return this.exchange.peer;

@@ -71,15 +71,13 @@ export interface GatewayCall {
 const STOPPED: Status = { code: Code.Unavailable, message: "error reading from server: EOF" };
 
 export class Gateway {
-  readonly parts: GatewayParts;
   readonly scheduler: StepRunner;
   /** Calls that continue until their clients end them. */
   readonly openEnded = new Set<OpenEndedCall>();
   /** Built at the first request, because most members never get one. */
   private routes: ReadonlyMap<string, GatewayRoute> | undefined;
 
-  constructor(parts: GatewayParts) {
-    this.parts = parts;
+  constructor(readonly parts: GatewayParts) {
     this.scheduler = new StepRunner({ ...parts.server.options, stepsPerTurn: STEPS_PER_TURN });
   }
 
@@ -223,15 +221,11 @@ const DEADLINE_EXCEEDED: Status = { code: Code.DeadlineExceeded, message: "conte
  * client reads it.
  */
 class UnaryExchange implements JsonTarget {
-  private readonly gateway: Gateway;
-  private readonly exchange: Exchange;
-  private readonly call: GatewayCall;
-
-  constructor(gateway: Gateway, exchange: Exchange, call: GatewayCall) {
-    this.gateway = gateway;
-    this.exchange = exchange;
-    this.call = call;
-  }
+  constructor(
+    private readonly gateway: Gateway,
+    private readonly exchange: Exchange,
+    private readonly call: GatewayCall,
+  ) {}
 
   begin(request: Buffer): void {
     const { gateway, exchange } = this;

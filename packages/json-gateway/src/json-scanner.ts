@@ -65,8 +65,6 @@ const SHORT_ESCAPES = new Set([QUOTE, BACKSLASH, 0x2f, 0x62, 0x66, 0x6e, 0x72, 0
 export class JsonScanner {
   /** Why the bytes are not valid JSON. */
   mistake: string | undefined;
-  private readonly listener: TokenListener;
-  private readonly token: JsonToken;
   private next = VALUE;
   /** The open brackets, outermost first. True for an object. */
   private readonly open: boolean[] = [];
@@ -87,10 +85,10 @@ export class JsonScanner {
   /** The column of `bytes[i]` is `i - columnOrigin`. */
   private columnOrigin = -1;
 
-  constructor(listener: TokenListener, token: JsonToken) {
-    this.listener = listener;
-    this.token = token;
-  }
+  constructor(
+    private readonly listener: TokenListener,
+    private readonly token: JsonToken,
+  ) {}
 
   get isWhole(): boolean {
     return this.next === WHOLE_VALUE;

@@ -42,7 +42,6 @@ export class JsonToken implements TextPosition {
   /** By how much its escapes are longer than their ASCII characters. */
   escapeExcess = 0;
   hasUnicodeEscapes = false;
-  private readonly stringBytesMax: number;
   /** How much of the current token is kept. */
   private bytesMax = 0;
   /** The token is `bytes[start, end)`. */
@@ -53,9 +52,7 @@ export class JsonToken implements TextPosition {
   private copied = 0;
   private tail = "";
 
-  constructor(stringBytesMax: number) {
-    this.stringBytesMax = stringBytesMax;
-  }
+  constructor(private readonly stringBytesMax: number) {}
 
   /** Size of its own memory. */
   get heldBytes(): number {

@@ -37,9 +37,6 @@ export interface WriterParts {
 const OK: Status = { code: Code.OK, message: "" };
 
 export class JsonWriter {
-  private readonly target: JsonTarget;
-  private readonly parts: WriterParts;
-  private readonly chunkCharacters: number;
   private readonly reservation: ByteReservation;
   private readonly activity = currentActivity();
   private readonly waiting: JsonPrinter[] = [];
@@ -56,10 +53,11 @@ export class JsonWriter {
    * A chunk is a whole response. Longer responses are split into chunks of at least
    * `chunkCharacters`.
    */
-  constructor(target: JsonTarget, parts: WriterParts, chunkCharacters: number) {
-    this.target = target;
-    this.parts = parts;
-    this.chunkCharacters = chunkCharacters;
+  constructor(
+    private readonly target: JsonTarget,
+    private readonly parts: WriterParts,
+    private readonly chunkCharacters: number,
+  ) {
     this.reservation = new ByteReservation(target.account);
   }
 

@@ -41,9 +41,6 @@ export class RequestBuilder implements TokenListener {
   readonly message: WireMessage;
   /** The client's error if the request does not match its message type. */
   misfit: string | undefined;
-  private readonly plan: MessagePlan;
-  private readonly textMode: boolean;
-  private readonly token: JsonToken;
   private readonly contexts: Context[] = [];
   /** The field whose value comes next. Undefined if the value is ignored. */
   private member: FieldPlan | undefined;
@@ -54,10 +51,12 @@ export class RequestBuilder implements TokenListener {
   private skippedDepth = 0;
 
   /** `token` is the object in which the scanner puts each token. */
-  constructor(plan: MessagePlan, textMode: boolean, token: JsonToken, messageBytesMax: number) {
-    this.plan = plan;
-    this.textMode = textMode;
-    this.token = token;
+  constructor(
+    private readonly plan: MessagePlan,
+    private readonly textMode: boolean,
+    private readonly token: JsonToken,
+    messageBytesMax: number,
+  ) {
     this.message = new WireMessage(messageBytesMax);
   }
 

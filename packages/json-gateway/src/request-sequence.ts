@@ -28,9 +28,6 @@ export interface RequestConsumer {
 }
 
 export class RequestSequence {
-  private readonly consumer: RequestConsumer;
-  private readonly form: RequestForm;
-  private readonly scheduler: Scheduler;
   private readonly reservation: ByteReservation;
   private readonly activity = currentActivity();
   private reader: RequestReader;
@@ -43,10 +40,11 @@ export class RequestSequence {
   private isBodyOver = false;
   private isOver = false;
 
-  constructor(consumer: RequestConsumer, form: RequestForm, scheduler: Scheduler) {
-    this.consumer = consumer;
-    this.form = form;
-    this.scheduler = scheduler;
+  constructor(
+    private readonly consumer: RequestConsumer,
+    private readonly form: RequestForm,
+    private readonly scheduler: Scheduler,
+  ) {
     this.reservation = new ByteReservation(consumer.account);
     this.reader = new RequestReader(form);
   }

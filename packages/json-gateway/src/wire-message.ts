@@ -17,7 +17,6 @@ const BYTES_OF_INNER = 16;
 export class WireMessage {
   /** Size of the whole message so far, including lengths. */
   size = 0;
-  private readonly bytesMax: number;
   private isIncomplete = false;
   /** The first `length` bytes are the message without the lengths of inner messages. */
   private written: Buffer = NOTHING;
@@ -33,9 +32,7 @@ export class WireMessage {
    */
   private readonly open: number[] = [];
 
-  constructor(bytesMax: number) {
-    this.bytesMax = bytesMax;
-  }
+  constructor(private readonly bytesMax: number) {}
 
   get heldBytes(): number {
     return this.written.length + this.innerAt.length * BYTES_OF_INNER;

@@ -28,7 +28,6 @@ export interface FdOutputOptions {
 }
 
 export class FdOutput implements LogOutput {
-  private readonly fd: number;
   private readonly droppedLine: (count: number) => string;
   private readonly bytesMax: number;
   /** Files always accept data; other descriptors may have to wait. */
@@ -39,10 +38,9 @@ export class FdOutput implements LogOutput {
   private dropped = 0;
 
   constructor(
-    fd: number,
+    private readonly fd: number,
     { droppedLine = () => "", backlogBytesMax = LOG_BACKLOG_BYTES }: FdOutputOptions = {},
   ) {
-    this.fd = fd;
     this.droppedLine = droppedLine;
     this.bytesMax = backlogBytesMax;
     this.isFile = isFile(fd);

@@ -9,15 +9,13 @@
  * between.
  */
 export class WallClock {
-  private readonly dateMs: () => number;
-  private readonly countMs: () => number;
   /** The time at which `performance` began to count. */
   private originMs = 0;
 
-  constructor(dateMs: () => number = Date.now, countMs: () => number = () => performance.now()) {
-    this.dateMs = dateMs;
-    this.countMs = countMs;
-  }
+  constructor(
+    private readonly dateMs: () => number = Date.now,
+    private readonly countMs: () => number = () => performance.now(),
+  ) {}
 
   micros(): number {
     const date = this.dateMs();
@@ -38,11 +36,8 @@ export class Timestamps {
   private second = Number.NaN;
   private head = "";
   private zone = "";
-  private readonly offsetMinutes: (second: number) => number;
 
-  constructor(offsetMinutes: (second: number) => number = localOffset) {
-    this.offsetMinutes = offsetMinutes;
-  }
+  constructor(private readonly offsetMinutes: (second: number) => number = localOffset) {}
 
   show(micros: number): string {
     const second = Math.floor(micros / 1e6);

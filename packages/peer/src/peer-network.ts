@@ -52,7 +52,6 @@ export interface PeerNetworkParts {
 }
 
 export class PeerNetwork implements PeerPort {
-  private readonly parts: PeerNetworkParts;
   private readonly transport: Transport;
   /** Shares its connections with the transport, whose prober keeps one open. */
   private readonly client: PeerClient;
@@ -65,9 +64,8 @@ export class PeerNetwork implements PeerPort {
   private members: readonly MemberRecord[] = [];
   private unknownSenders = 0;
 
-  constructor(parts: PeerNetworkParts) {
+  constructor(private readonly parts: PeerNetworkParts) {
     const { connecting, log, member, clusterId } = parts;
-    this.parts = parts;
     this.client = new PeerClient(connecting);
     this.forwarding = new PeerClient(connecting);
     this.transport = new Transport({

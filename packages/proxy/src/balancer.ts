@@ -30,16 +30,13 @@ const CONNECT_WAIT_MS_MAX = 1000;
 const TIMEOUT_STEP_MS = 20;
 
 export class Balancer {
-  readonly pool: RpcClient["pool"];
   /** If this is empty, all endpoints are used: serializable reads need no leader. */
   private healthy: readonly string[] = [];
   /** The endpoints that `healthy` is a subset of. */
   private known: readonly string[] = [];
   private turn = 0;
 
-  constructor(pool: RpcClient["pool"]) {
-    this.pool = pool;
-  }
+  constructor(readonly pool: RpcClient["pool"]) {}
 
   /** The endpoint for a new call, or for a call that has failed at `previous`. */
   next(previous?: string): string {
@@ -70,11 +67,6 @@ export class Balancer {
 export class BalancedCall implements ChannelListener {
   /** Rejects with a {@link RequestError}. */
   readonly response: Promise<Uint8Array>;
-  private readonly balancer: Balancer;
-  private readonly method: Method;
-  private readonly request: Uint8Array;
-  private readonly caller: Caller;
-  private readonly deadlineMs: number;
   private resolve!: (response: Uint8Array) => void;
   private reject!: (error: RequestError) => void;
   private endpoint: string | undefined;
@@ -85,12 +77,13 @@ export class BalancedCall implements ChannelListener {
   private isCanceled = false;
 
   /** `deadlineMs` is on the clock of `performance.now()`, or Infinity. */
-  constructor(balancer: Balancer, method: Method, request: Uint8Array, caller: Caller, deadlineMs: number) {
-    this.balancer = balancer;
-    this.method = method;
-    this.request = request;
-    this.caller = caller;
-    this.deadlineMs = deadlineMs;
+  constructor(
+    private readonly balancer: Balancer,
+    private readonly method: Method,
+    private readonly request: Uint8Array,
+    private readonly caller: Caller,
+    private readonly deadlineMs: number,
+  ) {
     this.response = new Promise((resolve, reject) => {
       this.resolve = resolve;
       this.reject = reject;

@@ -51,11 +51,7 @@ export interface ForwarderParts {
 }
 
 export class Forwarder {
-  private readonly parts: ForwarderParts;
-
-  constructor(parts: ForwarderParts) {
-    this.parts = parts;
-  }
+  constructor(private readonly parts: ForwarderParts) {}
 
   addTo(router: Router): void {
     for (const method of services.flatMap(({ methods }) => Object.values<Method>(methods))) {

@@ -19,13 +19,10 @@ const PENDING_BYTES = 2048;
 type Renewal = Promise<Uint8Array>;
 
 export class KeepAlives {
-  private readonly balancer: Balancer;
   private pendingTotal = 0;
   private readonly renewals = new Map<string, { readonly ended: Promise<unknown>; next?: Renewal }>();
 
-  constructor(balancer: Balancer) {
-    this.balancer = balancer;
-  }
+  constructor(private readonly balancer: Balancer) {}
 
   /** Responses have the order of their requests. */
   serve(call: StreamCall): StreamListener {

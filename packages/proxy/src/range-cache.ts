@@ -30,11 +30,8 @@ export class RangeCache {
   private readonly index = new Map<string, Set<Entry>>();
   private bytes = 0;
   private expiresMs = 0;
-  private readonly nowMs: () => number;
 
-  constructor(nowMs: () => number) {
-    this.nowMs = nowMs;
-  }
+  constructor(private readonly nowMs: () => number) {}
 
   get size(): number {
     return this.entries.size;

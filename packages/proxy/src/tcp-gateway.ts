@@ -35,17 +35,15 @@ export async function startGateway(flags: GatewayFlags): Promise<void> {
 }
 
 class TcpGateway {
-  private readonly endpoints: readonly SrvRecord[];
-  private readonly retryDelayMs: number;
-  private readonly logger: Logger;
   /** Endpoints whose last dial failed. They are used only if all others fail. */
   private readonly inactive = new Set<SrvRecord>();
   private readonly credits = new Map<SrvRecord, number>();
 
-  constructor(endpoints: readonly SrvRecord[], retryDelayMs: number, logger: Logger) {
-    this.endpoints = endpoints;
-    this.retryDelayMs = retryDelayMs;
-    this.logger = logger;
+  constructor(
+    private readonly endpoints: readonly SrvRecord[],
+    private readonly retryDelayMs: number,
+    private readonly logger: Logger,
+  ) {
     this.scheduleProbes();
   }
 

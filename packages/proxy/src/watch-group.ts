@@ -60,17 +60,15 @@ export interface Watcher {
 
 /** What the groups of a proxy share. */
 export class WatchGroups {
-  readonly client: RpcClient;
-  readonly namespace: Namespace | undefined;
   readonly mergeTargets = new Map<string, WatchGroup>();
   /** For metrics: watchers and deliveries beyond the first of each group. */
   coalescedWatchers = 0;
   coalescedEvents = 0;
 
-  constructor(client: RpcClient, namespace: Namespace | undefined) {
-    this.client = client;
-    this.namespace = namespace;
-  }
+  constructor(
+    readonly client: RpcClient,
+    readonly namespace: Namespace | undefined,
+  ) {}
 
   /** Starts or resumes watchers, each at its `nextRevision`. Equal ones share a watch at once. */
   attach(caller: Caller, watchers: Iterable<Watcher>): void {

@@ -44,8 +44,6 @@ interface ClientWatcher extends Watcher {
 }
 
 export class WatchStream implements StreamListener {
-  private readonly call: StreamCall;
-  private readonly groups: WatchGroups;
   private readonly watchers = new ClientIdMap<ClientWatcher>();
   private creating: ClientWatcher | undefined;
   /** Watchers that have left their groups until the client reads again. */
@@ -69,10 +67,10 @@ export class WatchStream implements StreamListener {
   /** The latest header from a member. */
   private header: ResponseHeader | undefined;
 
-  constructor(call: StreamCall, groups: WatchGroups) {
-    this.call = call;
-    this.groups = groups;
-  }
+  constructor(
+    private readonly call: StreamCall,
+    private readonly groups: WatchGroups,
+  ) {}
 
   onMessage(message: Buffer): void {
     try {

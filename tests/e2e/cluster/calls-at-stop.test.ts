@@ -151,11 +151,9 @@ async function keysOf(client: KvClient): Promise<string[]> {
  * Makes JSON calls on one connection, one at a time. Undefined means that there was no response.
  */
 class JsonClient {
-  private readonly url: string;
   private readonly agent: Agent;
 
-  constructor(url: string) {
-    this.url = url;
+  constructor(private readonly url: string) {
     const options = { keepAlive: true, maxSockets: 1, rejectUnauthorized: false };
     this.agent = url.startsWith("https") ? new HttpsAgent(options) : new Agent(options);
   }

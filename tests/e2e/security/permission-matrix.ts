@@ -89,17 +89,16 @@ const CALLERS = [
 ] as const;
 
 export class PermissionMatrix {
-  private readonly url: string;
-  private readonly authority: TestAuthority;
   /** One session for each client certificate. The certificate of `nobody` contains no name. */
   private readonly sessions: Readonly<Record<"nobody" | "certificate", GrpcSession>>;
   private readonly agents: Readonly<Record<"nobody" | "certificate", Agent>>;
   private expired = "";
 
   /** The user in the certificate is `reader`. */
-  constructor(url: string, authority: TestAuthority) {
-    this.url = url;
-    this.authority = authority;
+  constructor(
+    private readonly url: string,
+    private readonly authority: TestAuthority,
+  ) {
     const [nobody, certificate] = [this.tlsOptions([]), this.tlsOptions(["reader"])];
     this.sessions = { nobody: new GrpcSession(url, nobody), certificate: new GrpcSession(url, certificate) };
     this.agents = {

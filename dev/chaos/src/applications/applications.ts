@@ -41,16 +41,13 @@ interface Client {
 type Held = Lock | Leadership<string>;
 
 export class Applications {
-  private readonly history: ApplicationHistory;
-  private readonly observer: Observer;
-  private readonly onViolation: (description: string) => void;
   private readonly heldLocks = new Set<Held>();
 
-  constructor(history: ApplicationHistory, observer: Observer, onViolation: (description: string) => void) {
-    this.history = history;
-    this.observer = observer;
-    this.onViolation = onViolation;
-  }
+  constructor(
+    private readonly history: ApplicationHistory,
+    private readonly observer: Observer,
+    private readonly onViolation: (description: string) => void,
+  ) {}
 
   /**
    * Starts `count` instances of each application. There are three kinds of

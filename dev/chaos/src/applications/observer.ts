@@ -20,16 +20,13 @@ export class Observer {
   /** For each key, the function that records that it exists. */
   private readonly registrations = new Map<string, () => void>();
   private leases: bigint[] = [];
-  private readonly machines: readonly Machine[];
-  private readonly history: ApplicationHistory;
-  private readonly random: Random;
   private turn = 0;
 
-  constructor(machines: readonly Machine[], history: ApplicationHistory, random: Random) {
-    this.machines = machines;
-    this.history = history;
-    this.random = random;
-  }
+  constructor(
+    private readonly machines: readonly Machine[],
+    private readonly history: ApplicationHistory,
+    private readonly random: Random,
+  ) {}
 
   /** Runs until the process ends. It does not wait for responses, which a sick member withholds. */
   start(): void {

@@ -48,13 +48,11 @@ const UNKNOWN = "?";
 class TxnModel {
   /** New values by key. Undefined if the txn deletes the key. */
   readonly changes = new Map<string, string | undefined>();
-  private readonly past: Past;
-  private readonly revision: number;
 
-  constructor(past: Past, revision: number) {
-    this.past = past;
-    this.revision = revision;
-  }
+  constructor(
+    private readonly past: Past,
+    private readonly revision: number,
+  ) {}
 
   execute({ compares, success, failure }: TxnOperation): TxnOutcome {
     const succeeded = compares.every(({ key, value }: TxnCompare) => this.valueOf(key) === value);

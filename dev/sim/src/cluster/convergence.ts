@@ -56,17 +56,14 @@ class Probe {
   isWritten = false;
   isRead = false;
   readonly name: string;
-  private readonly member: ClusterMember;
-  private readonly scheduler: Scheduler;
-  private readonly history: History;
-  private readonly random: Random;
 
-  constructor(member: ClusterMember, scheduler: Scheduler, history: History, random: Random) {
+  constructor(
+    private readonly member: ClusterMember,
+    private readonly scheduler: Scheduler,
+    private readonly history: History,
+    private readonly random: Random,
+  ) {
     this.name = member.name;
-    this.member = member;
-    this.scheduler = scheduler;
-    this.history = history;
-    this.random = random;
   }
 
   write(): void {

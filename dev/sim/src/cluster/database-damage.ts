@@ -35,28 +35,17 @@ interface Incident {
 }
 
 export class DatabaseDamage {
-  private readonly cluster: SimulatedCluster;
-  private readonly scheduler: Scheduler;
-  private readonly random: Random;
-  private readonly counts: FaultCounts;
-  private readonly check: AcknowledgementCheck;
   /** The database of each member before each damage, oldest first. They stand for backups. */
   private readonly copies = new Map<ClusterMember, Uint8Array[]>();
   private isOver = false;
 
   constructor(
-    cluster: SimulatedCluster,
-    scheduler: Scheduler,
-    random: Random,
-    counts: FaultCounts,
-    check: AcknowledgementCheck,
-  ) {
-    this.check = check;
-    this.cluster = cluster;
-    this.scheduler = scheduler;
-    this.random = random;
-    this.counts = counts;
-  }
+    private readonly cluster: SimulatedCluster,
+    private readonly scheduler: Scheduler,
+    private readonly random: Random,
+    private readonly counts: FaultCounts,
+    private readonly check: AcknowledgementCheck,
+  ) {}
 
   start(): void {
     this.scheduler.after(this.random.below(PAUSE_MS_MAX), () => {

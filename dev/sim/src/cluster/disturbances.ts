@@ -23,11 +23,6 @@ const FLAP_MS_MAX = 500;
 type Disturbance = (member: ClusterMember) => void;
 
 export class Disturbances {
-  private readonly cluster: SimulatedCluster;
-  private readonly scheduler: Scheduler;
-  private readonly random: Random;
-  private readonly counts: FaultCounts;
-  private readonly operator: Operator;
   private isOver = false;
   private readonly kinds: readonly Disturbance[] = [
     (member) => this.crash(member),
@@ -56,18 +51,12 @@ export class Disturbances {
   ];
 
   constructor(
-    cluster: SimulatedCluster,
-    operator: Operator,
-    scheduler: Scheduler,
-    random: Random,
-    counts: FaultCounts,
-  ) {
-    this.cluster = cluster;
-    this.operator = operator;
-    this.scheduler = scheduler;
-    this.random = random;
-    this.counts = counts;
-  }
+    private readonly cluster: SimulatedCluster,
+    private readonly operator: Operator,
+    private readonly scheduler: Scheduler,
+    private readonly random: Random,
+    private readonly counts: FaultCounts,
+  ) {}
 
   start(): void {
     this.scheduler.after(this.random.below(PAUSE_MS_MAX), () => {

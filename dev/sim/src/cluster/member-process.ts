@@ -7,21 +7,19 @@
 import type { SimulatedProcess } from "../incarnation-clock.ts";
 
 export class MemberProcess implements SimulatedProcess {
-  readonly clockRate: number;
   clockAheadMs = 0;
   diskSlowness = 1;
   syncDelayMs = 0;
   isPaused = false;
-  private readonly onFailure: (error: unknown) => void;
   private backlog: (() => void)[] = [];
   private isDiskStalled = false;
   private diskBacklog: (() => void)[] = [];
 
   /** `onFailure`: called when a task has thrown. The process has ended then. */
-  constructor(clockRate: number, onFailure: (error: unknown) => void) {
-    this.clockRate = clockRate;
-    this.onFailure = onFailure;
-  }
+  constructor(
+    readonly clockRate: number,
+    private readonly onFailure: (error: unknown) => void,
+  ) {}
 
   run(task: () => void): void {
     if (this.isPaused) {

@@ -15,20 +15,16 @@ const MEMBERS_MAX = 7;
 const CHANGES_WHILE_JOINING = 100;
 
 export class Operator {
-  private readonly cluster: SimulatedCluster;
-  private readonly scheduler: Scheduler;
-  private readonly random: Random;
-  private readonly counts: FaultCounts;
   private isOver = false;
   /** False after the safety phase. */
   interruptsJoins = true;
 
-  constructor(cluster: SimulatedCluster, scheduler: Scheduler, random: Random, counts: FaultCounts) {
-    this.cluster = cluster;
-    this.scheduler = scheduler;
-    this.random = random;
-    this.counts = counts;
-  }
+  constructor(
+    private readonly cluster: SimulatedCluster,
+    private readonly scheduler: Scheduler,
+    private readonly random: Random,
+    private readonly counts: FaultCounts,
+  ) {}
 
   start(): void {
     this.scheduler.after(ROUND_MS, () => {

@@ -93,7 +93,6 @@ class RunFailure extends Error {
 }
 
 class ClusterRun {
-  private readonly options: ClusterRunOptions;
   private readonly random: Random;
   private readonly scheduler = new Scheduler();
   private readonly plan: ClusterPlan;
@@ -103,8 +102,7 @@ class ClusterRun {
   private readonly cluster: SimulatedCluster;
   private readonly faults: string[] = [];
 
-  constructor(options: ClusterRunOptions) {
-    this.options = options;
+  constructor(private readonly options: ClusterRunOptions) {
     this.observer = options.observer ?? new ClusterObserver();
     const random = new SeededRandom(options.seed);
     this.random = random;
@@ -318,13 +316,12 @@ export class Digest {
  * client connects to another one.
  */
 export class ClusterEndpoint implements Endpoint {
-  private readonly cluster: SimulatedCluster;
-  private readonly random: Random;
   private at: ClusterMember;
 
-  constructor(cluster: SimulatedCluster, random: Random) {
-    this.cluster = cluster;
-    this.random = random;
+  constructor(
+    private readonly cluster: SimulatedCluster,
+    private readonly random: Random,
+  ) {
     this.at = this.choose();
   }
 

@@ -56,15 +56,13 @@ export class SimulatedCluster {
   readonly network: SimulatedNetwork;
   /** The reason why the run has ended: a member has failed without a planned fault. */
   failure: string | undefined;
-  private readonly context: ClusterContext;
   private lastNumber = 0;
   readonly clusterId: bigint;
   /** Removed members, which never run again. */
   private readonly retired = new Set<bigint>();
 
-  constructor(context: ClusterContext) {
+  constructor(private readonly context: ClusterContext) {
     const { scheduler, random, plan, counts, observer, token = CLUSTER_TOKEN } = context;
-    this.context = context;
     this.network = new SimulatedNetwork(scheduler, random, counts, {
       onSent: (message) => observer.onSent(message),
       onLost: ({ from, to }) => this.reportLoss(from, to),
@@ -188,13 +186,10 @@ function faultBehind(error: unknown): string | undefined {
 
 export class ClusterMember {
   readonly name: string;
-  readonly id: bigint;
   readonly disk = new FaultyDisk();
   readonly process: MemberProcess;
   readonly simulated: SimulatedMember;
   readonly peers: SimulatedPeers;
-  private readonly cluster: SimulatedCluster;
-  private readonly context: ClusterContext;
   /** Number of changes to its disk before the power fails. */
   private changesLeft = Number.POSITIVE_INFINITY;
   /** Whether all changes of its disk fail. */
@@ -208,12 +203,14 @@ export class ClusterMember {
   private isRetired = false;
   private plannedBoot: Cancellable | undefined;
 
-  constructor(id: bigint, own: ClusterPlace, cluster: SimulatedCluster, context: ClusterContext) {
+  constructor(
+    readonly id: bigint,
+    own: ClusterPlace,
+    private readonly cluster: SimulatedCluster,
+    private readonly context: ClusterContext,
+  ) {
     const { name } = own;
     this.name = name;
-    this.id = id;
-    this.cluster = cluster;
-    this.context = context;
     const { scheduler, random, plan, observer, bug } = context;
     const drift = random.below(2 * plan.clockDrift + 1) - plan.clockDrift;
     this.process = new MemberProcess(1 + drift / 1000, (error) => cluster.onFailure(this, error));
@@ -352,14 +349,13 @@ const CALL_TIMEOUT_MS = 2000;
  * disk.
  */
 class SimulatedPeers implements PeerPort {
-  private readonly own: ClusterMember;
-  private readonly cluster: SimulatedCluster;
   private active = new Set<bigint>();
   private others: readonly bigint[] = [];
 
-  constructor(own: ClusterMember, cluster: SimulatedCluster) {
-    this.own = own;
-    this.cluster = cluster;
+  constructor(
+    private readonly own: ClusterMember,
+    private readonly cluster: SimulatedCluster,
+  ) {
     this.schedulePoll();
   }
 
@@ -435,30 +431,18 @@ class SimulatedPeers implements PeerPort {
 
 /** A database that is being sent. */
 class SnapshotTransfer {
-  private readonly cluster: SimulatedCluster;
-  private readonly sender: ClusterMember;
-  private readonly receiver: ClusterMember;
-  private readonly message: Message;
-  private readonly stream: PageStream;
-  private readonly end: (failed: boolean) => void;
   private readonly senderIncarnation: unknown;
   private readonly receiverIncarnation: unknown;
   private readonly name: string;
 
   constructor(
-    cluster: SimulatedCluster,
-    sender: ClusterMember,
-    receiver: ClusterMember,
-    message: Message,
-    stream: PageStream,
-    end: (failed: boolean) => void,
+    private readonly cluster: SimulatedCluster,
+    private readonly sender: ClusterMember,
+    private readonly receiver: ClusterMember,
+    private readonly message: Message,
+    private readonly stream: PageStream,
+    private readonly end: (failed: boolean) => void,
   ) {
-    this.cluster = cluster;
-    this.sender = sender;
-    this.receiver = receiver;
-    this.message = message;
-    this.stream = stream;
-    this.end = end;
     this.senderIncarnation = sender.simulated.member;
     this.receiverIncarnation = receiver.simulated.member;
     this.name = `tmp-received-${cluster.nextNumber()}`;

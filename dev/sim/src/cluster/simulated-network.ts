@@ -53,19 +53,15 @@ export interface NetworkWatcher {
 
 export class SimulatedNetwork {
   conditions = CALM;
-  private readonly scheduler: Scheduler;
-  private readonly random: Random;
-  private readonly counts: FaultCounts;
   private readonly receivers = new Map<bigint, Receive>();
   private readonly links = new Map<string, Link>();
-  private readonly watcher: NetworkWatcher;
 
-  constructor(scheduler: Scheduler, random: Random, counts: FaultCounts, watcher: NetworkWatcher) {
-    this.scheduler = scheduler;
-    this.random = random;
-    this.counts = counts;
-    this.watcher = watcher;
-  }
+  constructor(
+    private readonly scheduler: Scheduler,
+    private readonly random: Random,
+    private readonly counts: FaultCounts,
+    private readonly watcher: NetworkWatcher,
+  ) {}
 
   join(member: bigint, receive: Receive): void {
     this.receivers.set(member, receive);

@@ -13,16 +13,13 @@ export type Call = Exclude<Operation, { readonly kind: "get" }>;
 export class Caller {
   done = false;
   private next = 0;
-  private readonly scheduler: Scheduler;
-  private readonly member: SimulatedMember;
-  private readonly calls: readonly Call[];
-  private readonly history: History;
 
-  constructor(scheduler: Scheduler, member: SimulatedMember, calls: readonly Call[], history: History) {
-    this.scheduler = scheduler;
-    this.member = member;
-    this.calls = calls;
-    this.history = history;
+  constructor(
+    private readonly scheduler: Scheduler,
+    private readonly member: SimulatedMember,
+    private readonly calls: readonly Call[],
+    private readonly history: History,
+  ) {
     scheduler.after(1, this.invoke);
   }
 

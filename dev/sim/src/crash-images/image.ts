@@ -26,11 +26,9 @@ const SECTOR_BYTES = 512;
 export class ImageBuilder {
   /** Number of changes that the disk has replayed. */
   position = 0;
-  private readonly recording: Recording;
   private readonly disk: FaultyDisk;
 
-  constructor(recording: Recording) {
-    this.recording = recording;
+  constructor(private readonly recording: Recording) {
     this.disk = recording.before.fork();
   }
 

@@ -79,14 +79,12 @@ export function runUntil(scheduler: Scheduler, isDone: () => boolean): void {
 }
 
 class PlacedHistory extends History {
-  private readonly disk: FaultyDisk;
   private readonly requested: number[] = [];
   private readonly completed: number[] = [];
   private readonly positions = new Map<HistoryEntry, number>();
 
-  constructor(disk: FaultyDisk) {
+  constructor(private readonly disk: FaultyDisk) {
     super();
-    this.disk = disk;
   }
 
   override invoke(operation: Operation, atMs: number): HistoryEntry {

@@ -97,15 +97,11 @@ export async function runRecovery(
 }
 
 class RecoveryRun implements World {
-  readonly random: Random;
-  readonly archive: Archive;
-  readonly bug: RecoveryBug | undefined;
   readonly size: number;
   readonly decisions = new FaultCounts();
   readonly faults: string[] = [];
   readonly sites: Site[] = [];
   readonly log: World["log"];
-  private readonly store: SimulatedStore;
   private wallMs = 1e12;
   private lastId = 0;
   /** The cluster whose data is on the machines' volumes. */
@@ -129,11 +125,12 @@ class RecoveryRun implements World {
   /** Applies a fault to the disks of the next starts. */
   private onDisk: (disk: FaultyDisk) => void = () => {};
 
-  constructor(random: Random, store: SimulatedStore, archive: Archive, bug: RecoveryBug | undefined) {
-    this.random = random;
-    this.store = store;
-    this.archive = archive;
-    this.bug = bug;
+  constructor(
+    readonly random: Random,
+    private readonly store: SimulatedStore,
+    readonly archive: Archive,
+    readonly bug: RecoveryBug | undefined,
+  ) {
     this.size = SIZES[random.below(SIZES.length)]!;
     const count: World["log"]["info"] = (_, message, fields) => {
       const decision = `${message} ${JSON.stringify(resolveFields(fields))}`.match(LOGGED_DECISIONS)?.[0];

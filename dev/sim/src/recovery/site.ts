@@ -62,7 +62,6 @@ export interface World {
 }
 
 export class Site {
-  readonly token: string;
   readonly scheduler = new Scheduler();
   readonly observer = new ClusterObserver();
   readonly cluster: SimulatedCluster;
@@ -72,14 +71,14 @@ export class Site {
   archivedRevision = 0;
   /** The WAL of each member before its damage. */
   readonly beforeDamage = new Map<ClusterMember, LogEnd>();
-  private readonly world: World;
   private readonly backups = new Map<Member, { source: MemberSource; uploader: Uploader }>();
 
-  constructor(world: World, token: string) {
+  constructor(
+    private readonly world: World,
+    readonly token: string,
+  ) {
     const { random, size, decisions } = world;
     const { scheduler, observer } = this;
-    this.world = world;
-    this.token = token;
     const settings = { ...REPLAY, snapshotCount: 8 + random.below(60), snapshotCatchupEntries: 20 };
     const calm = { conditions: CALM, clockDrift: 0, clockJumpMs: 0 };
     const plan = { ...drawPlan(random), ...calm, members: size, settings };

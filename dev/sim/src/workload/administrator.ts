@@ -24,25 +24,13 @@ const ALREADY_SO: ReadonlySet<Status | undefined> = new Set([
 ]);
 
 export class Administrator {
-  private readonly users: readonly string[];
-  private readonly scheduler: Scheduler;
-  private readonly endpoint: Endpoint;
-  private readonly random: Random;
-  private readonly history: History;
-
   constructor(
-    users: readonly string[],
-    scheduler: Scheduler,
-    endpoint: Endpoint,
-    random: Random,
-    history: History,
-  ) {
-    this.users = users;
-    this.scheduler = scheduler;
-    this.endpoint = endpoint;
-    this.random = random;
-    this.history = history;
-  }
+    private readonly users: readonly string[],
+    private readonly scheduler: Scheduler,
+    private readonly endpoint: Endpoint,
+    private readonly random: Random,
+    private readonly history: History,
+  ) {}
 
   start(): void {
     const steps: AuthOperation[] = [

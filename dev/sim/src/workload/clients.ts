@@ -16,19 +16,17 @@ const GROUPS = 3;
 export const GROUP_KEYS = 24;
 
 export class Client {
-  private readonly scheduler: Scheduler;
-  private readonly member: Endpoint;
-  private readonly random: Random;
-  private readonly history: History;
   private readonly operations: OperationGenerator;
   /** How long a client waits for a response. Its member may have crashed or be paused. */
   timeoutMs = 500;
 
-  constructor(name: string, scheduler: Scheduler, member: Endpoint, random: Random, history: History) {
-    this.scheduler = scheduler;
-    this.member = member;
-    this.random = random;
-    this.history = history;
+  constructor(
+    name: string,
+    private readonly scheduler: Scheduler,
+    private readonly member: Endpoint,
+    private readonly random: Random,
+    private readonly history: History,
+  ) {
     this.operations = new OperationGenerator(name, random, history);
   }
 
@@ -68,16 +66,14 @@ export class Client {
 
 /** Chooses the operations of one client. It never writes the same value twice. */
 export class OperationGenerator {
-  private readonly name: string;
-  private readonly random: Random;
-  private readonly history: History;
   private readonly transactor: Transactor;
   private count = 0;
 
-  constructor(name: string, random: Random, history: History) {
-    this.name = name;
-    this.random = random;
-    this.history = history;
+  constructor(
+    private readonly name: string,
+    private readonly random: Random,
+    private readonly history: History,
+  ) {
     this.transactor = new Transactor(random, history);
   }
 

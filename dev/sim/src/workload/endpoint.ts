@@ -81,14 +81,12 @@ export function renew(timeline: LeaseHistory, endpoint: Endpoint, scheduler: Sch
 
 /** The credentials of a user who logs in with a password once auth is enabled. */
 export class LoggedInClient {
-  private readonly user: string;
-  private readonly endpoint: Endpoint;
   private token: string | undefined;
 
-  constructor(user: string, endpoint: Endpoint) {
-    this.user = user;
-    this.endpoint = endpoint;
-  }
+  constructor(
+    private readonly user: string,
+    private readonly endpoint: Endpoint,
+  ) {}
 
   /** Whether it can send requests: it has a token or needs none. */
   get isReady(): boolean {

@@ -21,22 +21,20 @@ const RENEWALS_PER_TTL = 3;
 const TIMEOUT_MS = 500;
 
 export class LeaseHolder {
-  private readonly scheduler: Scheduler;
-  private readonly member: Endpoint;
-  private readonly random: Random;
-  private readonly history: History;
   private readonly name: string;
   private readonly firstId: bigint;
   private granted = 0n;
 
   /** `number` must be unique among the holders. */
-  constructor(number: number, scheduler: Scheduler, member: Endpoint, random: Random, history: History) {
+  constructor(
+    number: number,
+    private readonly scheduler: Scheduler,
+    private readonly member: Endpoint,
+    private readonly random: Random,
+    private readonly history: History,
+  ) {
     this.name = `holder${number}`;
     this.firstId = BigInt(number) * 1_000_000n;
-    this.scheduler = scheduler;
-    this.member = member;
-    this.random = random;
-    this.history = history;
   }
 
   start(): void {

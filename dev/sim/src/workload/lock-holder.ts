@@ -37,20 +37,18 @@ const WRITES_MAX = 4;
 
 export class LockHolder {
   private readonly firstId: bigint;
-  private readonly scheduler: Scheduler;
-  private readonly endpoint: Endpoint;
-  private readonly random: Random;
-  private readonly history: History;
   private readonly client: LoggedInClient;
   private granted = 0n;
 
   /** `number` must be unique among all holders of locks and leases. */
-  constructor(number: number, scheduler: Scheduler, endpoint: Endpoint, random: Random, history: History) {
+  constructor(
+    number: number,
+    private readonly scheduler: Scheduler,
+    private readonly endpoint: Endpoint,
+    private readonly random: Random,
+    private readonly history: History,
+  ) {
     this.firstId = BigInt(number) * 1_000_000n;
-    this.scheduler = scheduler;
-    this.endpoint = endpoint;
-    this.random = random;
-    this.history = history;
     this.client = new LoggedInClient("root", endpoint);
   }
 
@@ -133,13 +131,11 @@ export class LockHolder {
 /** One attempt to take the lock. It ends once: after a response, or after a time limit. */
 class Attempt {
   isOver = false;
-  private readonly scheduler: Scheduler;
-  private readonly proceed: () => void;
 
-  constructor(scheduler: Scheduler, proceed: () => void) {
-    this.scheduler = scheduler;
-    this.proceed = proceed;
-  }
+  constructor(
+    private readonly scheduler: Scheduler,
+    private readonly proceed: () => void,
+  ) {}
 
   end(): void {
     if (this.isOver) return;

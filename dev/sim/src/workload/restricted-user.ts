@@ -18,22 +18,18 @@ const TIMEOUT_MS = 800;
 const PERMISSIONS_TRIED = 3;
 
 export class RestrictedUser {
-  private readonly name: string;
-  private readonly scheduler: Scheduler;
-  private readonly endpoint: Endpoint;
-  private readonly random: Random;
-  private readonly history: History;
   private readonly client: LoggedInClient;
   private written = 0;
   /** Revisions of writes, by key. */
   private readonly writtenAt = new Map<string, number>();
 
-  constructor(name: string, scheduler: Scheduler, endpoint: Endpoint, random: Random, history: History) {
-    this.name = name;
-    this.scheduler = scheduler;
-    this.endpoint = endpoint;
-    this.random = random;
-    this.history = history;
+  constructor(
+    private readonly name: string,
+    private readonly scheduler: Scheduler,
+    private readonly endpoint: Endpoint,
+    private readonly random: Random,
+    private readonly history: History,
+  ) {
     this.client = new LoggedInClient(name, endpoint);
   }
 

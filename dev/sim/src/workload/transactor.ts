@@ -12,14 +12,12 @@ export const TXN_PREFIX = "t/";
 const KEYS = Array.from({ length: 5 }, (_, i) => `${TXN_PREFIX}${i}`);
 
 export class Transactor {
-  private readonly random: Random;
-  private readonly history: History;
   private readonly known = new Map<string, string | undefined>();
 
-  constructor(random: Random, history: History) {
-    this.random = random;
-    this.history = history;
-  }
+  constructor(
+    private readonly random: Random,
+    private readonly history: History,
+  ) {}
 
   next(value: string): TxnOperation {
     const keys = KEYS.filter(() => this.random.below(2) === 0);

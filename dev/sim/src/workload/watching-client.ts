@@ -30,20 +30,16 @@ const POLL_MS = 20;
 const PAUSE_MS_MAX = 400;
 
 export class WatchingClient {
-  private readonly timeline: WatchHistory;
-  private readonly scheduler: Scheduler;
-  private readonly member: Endpoint;
-  private readonly random: Random;
   /** Undefined if there is none, or if its member is down. */
   private connection: Connection | undefined;
   private watched: Member | undefined;
 
-  constructor(timeline: WatchHistory, scheduler: Scheduler, member: Endpoint, random: Random) {
-    this.timeline = timeline;
-    this.scheduler = scheduler;
-    this.member = member;
-    this.random = random;
-  }
+  constructor(
+    private readonly timeline: WatchHistory,
+    private readonly scheduler: Scheduler,
+    private readonly member: Endpoint,
+    private readonly random: Random,
+  ) {}
 
   start(): void {
     this.poll();
@@ -73,19 +69,15 @@ export class WatchingClient {
 class Connection implements StreamSink {
   isOver = false;
   queuedBytes = 0;
-  private readonly timeline: WatchHistory;
-  private readonly scheduler: Scheduler;
-  private readonly random: Random;
-  private readonly host: Endpoint;
-  private readonly router: Router;
   private readonly call: LocalStreamCall;
 
-  constructor(timeline: WatchHistory, router: Router, scheduler: Scheduler, random: Random, host: Endpoint) {
-    this.timeline = timeline;
-    this.router = router;
-    this.scheduler = scheduler;
-    this.random = random;
-    this.host = host;
+  constructor(
+    private readonly timeline: WatchHistory,
+    private readonly router: Router,
+    private readonly scheduler: Scheduler,
+    private readonly random: Random,
+    private readonly host: Endpoint,
+  ) {
     this.call = new LocalStreamCall(router, WatchService.methods.watch.path, asRoot(), this);
     this.call.start();
     const { low, high, nextRevision: startRevision } = timeline;

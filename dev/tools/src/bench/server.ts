@@ -57,15 +57,14 @@ export function memoryOf(pid: number) {
 }
 
 export class Server {
-  readonly label: string;
-  readonly member: Member;
   readonly url: string;
   /** A temporary directory, which contains the data directory. */
   readonly dir: string;
 
-  constructor(label: string, member: Member) {
-    this.label = label;
-    this.member = member;
+  constructor(
+    readonly label: string,
+    readonly member: Member,
+  ) {
     this.url = member.clientUrl;
     this.dir = dirname(member.dataDir);
   }

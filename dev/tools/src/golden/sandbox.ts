@@ -85,12 +85,11 @@ export class Sandbox {
   /** The `etcd` whose gRPC proxy is started in front of each member. Default: none. */
   proxyProgram: string | undefined;
   private readonly created: Member[] = [];
-  private readonly binDir: string;
-  private readonly mask: Mask;
 
-  constructor(binDir: string, mask: Mask) {
-    this.binDir = binDir;
-    this.mask = mask;
+  constructor(
+    private readonly binDir: string,
+    private readonly mask: Mask,
+  ) {
     this.dir = mkdtempSync(join(tmpdir(), "golden-"));
     mask.literal(this.dir, "<dir>");
   }

@@ -189,11 +189,8 @@ class Report {
   private readonly skipped: string[] = [];
   private readonly output = new Map<string, string>();
   private readonly millisecondsByFile = new Map<string, number>();
-  private readonly allowedSkips: RegExp | undefined;
 
-  constructor(allowedSkips: RegExp | undefined) {
-    this.allowedSkips = allowedSkips;
-  }
+  constructor(private readonly allowedSkips: RegExp | undefined) {}
 
   /** Returns the text to print. `entry` is the main file of the process. */
   onEvent({ type, data }: TestEvent, entry: string) {

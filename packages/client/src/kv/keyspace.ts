@@ -90,15 +90,11 @@ export function prefixEnd(prefix: Uint8Array): Uint8Array {
 }
 
 export class Keyspace<V> {
-  readonly client: RpcClient;
-  readonly prefix: string;
-  readonly codec: ValueCodec<V>;
-
-  constructor(client: RpcClient, prefix: string, codec: ValueCodec<V>) {
-    this.client = client;
-    this.prefix = prefix;
-    this.codec = codec;
-  }
+  constructor(
+    readonly client: RpcClient,
+    readonly prefix: string,
+    readonly codec: ValueCodec<V>,
+  ) {}
 
   key(key: Key): Uint8Array {
     const bytes = this.absolute(check("the key", key, KEY));

@@ -71,16 +71,14 @@ class Attempt {
   /** Whether compaction has removed the snapshot, which counts as a conflict. */
   isCompacted = false;
   private readonly client: RpcClient;
-  private readonly call: OptimisticWrite;
   private readonly reads = new Map<string, { key: Uint8Array; pair: Promise<KeyValue | undefined> }>();
   private readonly writes = new Map<string, Write>();
   /** Its revision is the snapshot. Concurrent reads wait for it. */
   private firstRead: Promise<RangeResponse> | undefined;
   private isFinished = false;
 
-  constructor(call: OptimisticWrite) {
+  constructor(private readonly call: OptimisticWrite) {
     this.client = call.client;
-    this.call = call;
   }
 
   view<V>(keyspace: Keyspace<V>): TransactionView<V> {

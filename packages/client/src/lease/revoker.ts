@@ -16,14 +16,11 @@ const TIMEOUT_MS = 5000;
 const BACKLOG_MAX = 10_000;
 
 export class Revoker {
-  private readonly client: RpcClient;
   private readonly firstAttempts = new Set<Promise<boolean>>();
   /** Revoked one at a time, so that a recovering cluster gets one request from each client. */
   private readonly backlog = new Set<bigint>();
 
-  constructor(client: RpcClient) {
-    this.client = client;
-  }
+  constructor(private readonly client: RpcClient) {}
 
   /** Resolves after the first attempt: with true if the lease had certainly ended before. */
   revoke(id: bigint): Promise<boolean> {

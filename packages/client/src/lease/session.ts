@@ -71,12 +71,10 @@ export class Session implements Lease {
 /** The open sessions of a client. */
 export class SessionRegistry {
   private readonly revoker: Revoker;
-  private readonly client: RpcClient;
   private readonly sessions = new Set<Session>();
   private readonly openings = new Set<Promise<Session>>();
 
-  constructor(client: RpcClient) {
-    this.client = client;
+  constructor(private readonly client: RpcClient) {
     this.revoker = new Revoker(client);
   }
 

@@ -26,9 +26,6 @@ const MESSAGE_OVERHEAD_BYTES = 256;
 export class QueuedStream<Request, Response> implements ClientStream<Request, Response> {
   /** The endpoint of the latest attempt. */
   endpoint = "";
-  readonly cancel: () => void;
-  private readonly encode: (request: unknown) => Uint8Array;
-  private readonly codec: Codec<Response>;
   private call: ChannelCall | undefined;
   private requests: Uint8Array[] | undefined = [];
   private requestsEnded = false;
@@ -38,11 +35,11 @@ export class QueuedStream<Request, Response> implements ClientStream<Request, Re
   private result: { readonly error: unknown } | undefined;
   private wake = noop;
 
-  constructor(encode: (request: unknown) => Uint8Array, codec: Codec<Response>, cancel: () => void) {
-    this.encode = encode;
-    this.codec = codec;
-    this.cancel = cancel;
-  }
+  constructor(
+    private readonly encode: (request: unknown) => Uint8Array,
+    private readonly codec: Codec<Response>,
+    readonly cancel: () => void,
+  ) {}
 
   send(request: PartialMessage<Request> | Partial<Request>): void {
     const message = this.encode(request);

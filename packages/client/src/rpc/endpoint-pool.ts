@@ -8,21 +8,18 @@ import type { Channel, ChannelCall, ChannelCallOptions } from "./channel.ts";
 import { type CallKind, Link, type LinkListener } from "./link.ts";
 
 export class EndpointPool {
-  endpoints: readonly string[];
   private index = 0;
   /** Where a round of attempts at all endpoints begins. */
   private firstIndex = 0;
   private readonly active = new Map<string, Link>();
   private readonly retired = new Set<Link>();
-  private readonly createChannel: (endpoint: string) => Channel;
-  private readonly onUse: () => void;
 
   /** `onUse` is called when a call starts or fails. */
-  constructor(endpoints: readonly string[], createChannel: (endpoint: string) => Channel, onUse: () => void) {
-    this.endpoints = endpoints;
-    this.createChannel = createChannel;
-    this.onUse = onUse;
-  }
+  constructor(
+    public endpoints: readonly string[],
+    private readonly createChannel: (endpoint: string) => Channel,
+    private readonly onUse: () => void,
+  ) {}
 
   get current(): string {
     return this.endpoints[this.index]!;

@@ -33,13 +33,10 @@ const { range } = KVService.methods;
 export class LinkProbe {
   /** Whether the connection is known to end at a member, and not at a gRPC proxy. */
   isDirect = false;
-  private readonly link: Link;
   /** Set if listing the members proves nothing with this token. */
   private needsRange: { readonly token: string | undefined } | undefined;
 
-  constructor(link: Link) {
-    this.link = link;
-  }
+  constructor(private readonly link: Link) {}
 
   async run(token: string | undefined, timeoutMs: number, wanted?: HeaderRequest): Promise<Verdict> {
     const anonymous = ["hasleader", "true"];

@@ -30,8 +30,6 @@ interface OpenCall {
 export type LinkListener = ChannelListener & { readonly onMove?: (() => void) | undefined };
 
 export class Link {
-  readonly endpoint: string;
-  readonly channel: Channel;
   /** Oldest first. */
   readonly calls = new Set<OpenCall>();
   /** Whether the member has failed a call or a probe since it last served a probe. */
@@ -39,13 +37,12 @@ export class Link {
   /** Whether a call has failed since the last probe began. */
   isSuspect = false;
   private streams = 0;
-  private readonly onIdle: (link: Link) => void;
 
-  constructor(endpoint: string, channel: Channel, onIdle: (link: Link) => void) {
-    this.endpoint = endpoint;
-    this.channel = channel;
-    this.onIdle = onIdle;
-  }
+  constructor(
+    readonly endpoint: string,
+    readonly channel: Channel,
+    private readonly onIdle: (link: Link) => void,
+  ) {}
 
   /** Negative if streams were opened before the member had announced its limit. */
   get freeStreams(): number {

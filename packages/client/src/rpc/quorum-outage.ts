@@ -15,19 +15,16 @@ const PAUSE_MIN = 0.2;
 export class QuorumOutage {
   /** Where the last probe was rejected. */
   endpoint = "";
-  private readonly intervalMs: number;
-  private readonly closed: AbortSignal;
-  private readonly onWait: () => void;
   /** The value tells whether the waiter has a deadline. */
   private readonly waiters = new Map<() => void, boolean>();
   private startMs = 0;
   private rejectedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(intervalMs: number, closed: AbortSignal, onWait: () => void) {
-    this.intervalMs = intervalMs;
-    this.closed = closed;
-    this.onWait = onWait;
-  }
+  constructor(
+    private readonly intervalMs: number,
+    private readonly closed: AbortSignal,
+    private readonly onWait: () => void,
+  ) {}
 
   /** From the first rejection to the last. */
   get durationMs(): number {

@@ -28,14 +28,11 @@ const FALLBACK_DELAY_MS = 1000;
 const TIMEOUT_MS_MAX = 60_000;
 
 export class RotatingSecret<Given, T> {
-  private readonly options: SecretOptions<Given, T>;
   private latest: { readonly value: T; readonly startMs: number } | undefined;
   private pending: { readonly done: Promise<void>; readonly deadlineMs: number } | undefined;
   private error: RequestError | undefined;
 
-  constructor(options: SecretOptions<Given, T>) {
-    this.options = options;
-  }
+  constructor(private readonly options: SecretOptions<Given, T>) {}
 
   /** Rejects with a transient {@link RequestError} if the function has never returned a value. */
   async get(signal: AbortSignal): Promise<T> {

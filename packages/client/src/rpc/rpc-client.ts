@@ -142,15 +142,13 @@ export class RpcClient {
   readonly draining: AbortSignal;
   /** The token that new calls carry. */
   token: string | undefined;
-  private readonly options: RpcClientOptions;
   private readonly closing = new AbortController();
   private readonly drainer = new AbortController();
   private readonly credentials: Credentials | RotatingCredentials | undefined;
   private needsLogin: boolean;
   private login: Promise<void> | undefined;
 
-  constructor(options: RpcClientOptions) {
-    this.options = options;
+  constructor(private readonly options: RpcClientOptions) {
     this.closed = this.closing.signal;
     this.pool = new EndpointPool(options.endpoints, options.channel, () => this.monitor.wake());
     this.monitor = new MemberMonitor(this, options.probeIntervalMs);

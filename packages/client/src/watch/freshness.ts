@@ -25,8 +25,6 @@ const STALE_INTERVALS = 3;
 const CATCH_UP_INTERVALS = 0.2;
 
 export class Freshness {
-  private readonly client: RpcClient;
-  private readonly options: FreshnessOptions;
   private isStale = false;
   private staleAtMs = 0;
   private cancelTimer = noop;
@@ -41,9 +39,10 @@ export class Freshness {
   /** The number of watched keys at a revision, which outlasts the compaction of that revision. */
   private counted: { readonly revision: number; readonly count: number } | undefined;
 
-  constructor(client: RpcClient, options: FreshnessOptions) {
-    this.client = client;
-    this.options = options;
+  constructor(
+    private readonly client: RpcClient,
+    private readonly options: FreshnessOptions,
+  ) {
     this.confirm(options.observedAtMs ?? nowMs());
     this.report(!this.isCurrent);
   }

@@ -82,9 +82,6 @@ const PROXY_FAILURE = /^rpc error: code = (Unavailable|DeadlineExceeded|Canceled
 const METADATA = { hasleader: "true" };
 
 export class ResumableWatch {
-  private readonly client: RpcClient;
-  private readonly request: Partial<WatchCreateRequest>;
-  private readonly options: ResumableWatchOptions;
   private stream: QueuedStream<WatchRequest, WatchResponse> | undefined;
   private freshness: Freshness | undefined;
   private nextRevision: number;
@@ -99,10 +96,11 @@ export class ResumableWatch {
   /** Set while a progress request on the current stream has had no response. */
   private unanswered: { readonly repeats: number; readonly repeatAtMs: number } | undefined;
 
-  constructor(client: RpcClient, request: Partial<WatchCreateRequest>, options: ResumableWatchOptions = {}) {
-    this.client = client;
-    this.request = request;
-    this.options = options;
+  constructor(
+    private readonly client: RpcClient,
+    private readonly request: Partial<WatchCreateRequest>,
+    private readonly options: ResumableWatchOptions = {},
+  ) {
     this.nextRevision = request.startRevision ?? 0;
     this.afterLastEvent = this.nextRevision;
     this.observed = options.observed;

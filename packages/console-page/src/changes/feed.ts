@@ -60,18 +60,15 @@ export class Feed {
   /** Why nothing is listed before the last item. */
   end: "window" | "start" | "compacted" | "full" | "rolledBack" = "window";
   isWatching = false;
-  private readonly spans: readonly Span[];
-  private readonly window: number;
-  private readonly clock: Clock;
   /** For each span, the first revision that is neither listed nor in a gap. */
   private next: number[] = [];
 
   /** It starts `window` revisions in the past. */
-  constructor(spans: readonly Span[], window: number, clock: Clock) {
-    this.spans = spans;
-    this.window = window;
-    this.clock = clock;
-  }
+  constructor(
+    private readonly spans: readonly Span[],
+    private readonly window: number,
+    private readonly clock: Clock,
+  ) {}
 
   /** Continues where the previous call stopped, until the signal aborts or the connection fails. */
   async follow(raw: Pick<RawApi, "kv" | "watch">, signal: AbortSignal, onChange: () => void): Promise<never> {

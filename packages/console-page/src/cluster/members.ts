@@ -76,12 +76,9 @@ class Poller {
   /** Whether a request has failed to reach the page's server since then. */
   private isCutOff = false;
   private members: readonly MemberState[] = [];
-  private readonly onChange: () => void;
 
   /** `onChange` is called when the condition of a member has changed. */
-  constructor(onChange: () => void) {
-    this.onChange = onChange;
-  }
+  constructor(private readonly onChange: () => void) {}
 
   /** Also starts and ends polls, as members come and go. */
   snapshot(): Snapshot {

@@ -43,15 +43,12 @@ interface Job {
 export class PasswordPool implements PasswordWork {
   /** After a thread has failed, this is the number of remaining ones until the pool is idle. */
   concurrency = THREADS_MAX;
-  private readonly options: PasswordPoolOptions;
   /** Each thread with its current job. */
   private readonly workers = new Map<Worker, Job | undefined>();
   private readonly waiting: Job[] = [];
   private idleTimer: NodeJS.Timeout | undefined;
 
-  constructor(options: PasswordPoolOptions) {
-    this.options = options;
-  }
+  constructor(private readonly options: PasswordPoolOptions) {}
 
   /**
    * Starts one thread before the first task. At the first login after a long time the program's

@@ -118,20 +118,19 @@ function readPem(path: string): Buffer | undefined {
 
 /** The keys of one token. */
 class Registry {
-  private readonly client: Client;
   private readonly root: string;
   private readonly memberRange: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array };
-  private readonly log: Logger;
-  private readonly fields: LogFields;
   private readonly loggedKeys = new Set<string>();
 
-  constructor(client: Client, token: string, log: Logger, fields: LogFields) {
-    this.client = client;
+  constructor(
+    private readonly client: Client,
+    token: string,
+    private readonly log: Logger,
+    private readonly fields: LogFields,
+  ) {
     this.root = posix.join("/_etcd/registry", token, ".");
     const key = utf8Bytes(`${this.root}/members`);
     this.memberRange = { key, rangeEnd: prefixEnd(key) };
-    this.log = log;
-    this.fields = fields;
   }
 
   async join(memberId: bigint, entry: string): Promise<string> {

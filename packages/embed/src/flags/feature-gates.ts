@@ -41,11 +41,7 @@ export const GATE_NAMES = Object.keys(GATES) as readonly GateName[]; // The keys
  * The gates that were set, by name and in the given order, including the switches of whole stages.
  */
 export class FeatureGates {
-  private readonly requested: ReadonlyMap<string, boolean>;
-
-  constructor(requested: ReadonlyMap<string, boolean> = new Map()) {
-    this.requested = requested;
-  }
+  constructor(private readonly requested: ReadonlyMap<string, boolean> = new Map()) {}
 
   isOn(name: GateName): boolean {
     const stage = Object.keys(STAGE_SWITCHES).find((key) => STAGE_SWITCHES[key] === GATES[name].stage);

@@ -16,15 +16,13 @@ export interface CheckpointPlace {
 }
 
 export class CheckpointFile implements CheckpointPort {
-  private readonly place: CheckpointPlace;
-  private readonly emit: (event: MemberEvent) => void;
   private writer: CheckpointWriter | undefined;
   private ended: Promise<void> = Promise.resolve();
 
-  constructor(place: CheckpointPlace, emit: (event: MemberEvent) => void) {
-    this.place = place;
-    this.emit = emit;
-  }
+  constructor(
+    private readonly place: CheckpointPlace,
+    private readonly emit: (event: MemberEvent) => void,
+  ) {}
 
   execute(command: CheckpointCommand): void {
     switch (command.kind) {

@@ -20,25 +20,16 @@ import {
 import type { DatabaseThreads } from "./database.ts";
 
 export class ThreadedDatabase implements DatabasePort {
-  private readonly threads: DatabaseThreads;
-  private readonly emit: (event: MemberEvent) => void;
-  private readonly directory: DataDirectory;
-  private readonly onFailure: (error: Error) => void;
   private readonly snapshots = new Map<number, SnapshotReading>();
   /** Settles when a received database has replaced the current one. Closing waits for that. */
   private receiving: Promise<void> = Promise.resolve();
 
   constructor(
-    threads: DatabaseThreads,
-    directory: DataDirectory,
-    emit: (event: MemberEvent) => void,
-    onFailure: (error: Error) => void,
-  ) {
-    this.threads = threads;
-    this.directory = directory;
-    this.emit = emit;
-    this.onFailure = onFailure;
-  }
+    private readonly threads: DatabaseThreads,
+    private readonly directory: DataDirectory,
+    private readonly emit: (event: MemberEvent) => void,
+    private readonly onFailure: (error: Error) => void,
+  ) {}
 
   commit(batch: CommitBatch): void {
     this.threads.commit(batch);

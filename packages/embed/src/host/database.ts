@@ -43,10 +43,6 @@ export interface DatabaseOptions {
 
 export class DatabaseThreads {
   readonly opened: OpenedDatabase;
-  readonly reader: ReaderThread;
-  private readonly options: DatabaseOptions;
-  private readonly listener: CommitThreadListener;
-  private writer: CommitThread;
   /** Number of the newest file of the database. */
   private file: number;
   /** Settles when the reader thread has opened the newest file. */
@@ -72,16 +68,12 @@ export class DatabaseThreads {
   }
 
   private constructor(
-    options: DatabaseOptions,
-    listener: CommitThreadListener,
-    writer: CommitThread,
-    reader: ReaderThread,
+    private readonly options: DatabaseOptions,
+    private readonly listener: CommitThreadListener,
+    private writer: CommitThread,
+    readonly reader: ReaderThread,
   ) {
-    this.options = options;
-    this.listener = listener;
     this.file = writer.opened.file;
-    this.writer = writer;
-    this.reader = reader;
     this.opened = writer.opened;
   }
 

@@ -41,11 +41,8 @@ export interface HostedMemberOptions {
 /** Passes events of the database's threads to the host, which is created later than the threads. */
 export class DatabaseEvents implements DatabaseListener {
   host: MemberHost | undefined;
-  private readonly onFatal: (error: Error) => void;
 
-  constructor(onFatal: (error: Error) => void) {
-    this.onFatal = onFatal;
-  }
+  constructor(private readonly onFatal: (error: Error) => void) {}
 
   emit(event: MemberEvent): void {
     this.host?.emit(event);

@@ -80,13 +80,11 @@ const PROTOCOLS = ["h2", "http/1.1"];
 type Traffic = "grpc+http" | "grpc" | "http";
 
 export class ClientListeners {
-  private readonly parts: ListenerParts;
   private readonly identity: ServerIdentity | undefined;
   private readonly listeners: PortListener[] = [];
 
   /** Throws a `ListenerError` if the TLS files are missing or invalid. */
-  constructor(parts: ListenerParts) {
-    this.parts = parts;
+  constructor(private readonly parts: ListenerParts) {
     this.identity = clientIdentity(parts.config, parts.log);
   }
 

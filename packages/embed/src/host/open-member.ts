@@ -198,15 +198,13 @@ const LOG_AGAIN_MS = 10_000;
  */
 class DirectoryWait {
   hasWaited = false;
-  private readonly startLogger: StartLogger;
-  private readonly path: string;
   private timer: NodeJS.Timeout | undefined;
 
   /** `path` is that of the database, whose lock protects the whole directory. */
-  constructor(startLogger: StartLogger, path: string) {
-    this.startLogger = startLogger;
-    this.path = path;
-  }
+  constructor(
+    private readonly startLogger: StartLogger,
+    private readonly path: string,
+  ) {}
 
   begin(): void {
     this.hasWaited = true;

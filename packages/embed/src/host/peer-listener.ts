@@ -20,8 +20,6 @@ import { peerIdentity } from "../config/tls-identities.ts";
 import type { ConnectionLimits } from "./connection-limits.ts";
 
 export class PeerListeners {
-  private readonly config: Config;
-  private readonly log: Logger;
   private readonly identity: ServerIdentity | undefined;
   private readonly sockets: ListeningSocket[] = [];
   private listeners: readonly PortListener[] = [];
@@ -41,9 +39,10 @@ export class PeerListeners {
     }
   }
 
-  private constructor(config: Config, log: Logger) {
-    this.config = config;
-    this.log = log;
+  private constructor(
+    private readonly config: Config,
+    private readonly log: Logger,
+  ) {
     this.identity = peerIdentity(config, log);
   }
 

@@ -13,24 +13,15 @@ const PERMISSIONS = 0o666;
 const PURGE_INTERVAL_MS = 30_000;
 
 export class SnapshotFiles {
-  private readonly path: string;
-  private readonly filesMax: number;
-  private readonly metrics: ServerMetrics;
-  private readonly onPurgeFailure: (error: Error) => void;
   private isPurgeScheduled = false;
 
   /** All files are kept if `filesMax` is 0. */
   constructor(
-    path: string,
-    filesMax: number,
-    metrics: ServerMetrics,
-    onPurgeFailure: (error: Error) => void,
-  ) {
-    this.onPurgeFailure = onPurgeFailure;
-    this.metrics = metrics;
-    this.path = path;
-    this.filesMax = filesMax;
-  }
+    private readonly path: string,
+    private readonly filesMax: number,
+    private readonly metrics: ServerMetrics,
+    private readonly onPurgeFailure: (error: Error) => void,
+  ) {}
 
   /**
    * Resolves when the file is durable. It contains the membership in the format that old releases

@@ -42,13 +42,10 @@ export interface FileSizes {
 }
 
 export class StartLogger {
-  private readonly log: Logger;
-  private readonly config: Config;
-
-  constructor(log: Logger, config: Config) {
-    this.log = log;
-    this.config = config;
-  }
+  constructor(
+    private readonly log: Logger,
+    private readonly config: Config,
+  ) {}
 
   // ---- before anything is opened ----------------------------------------------------------------
 

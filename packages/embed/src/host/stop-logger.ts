@@ -10,13 +10,10 @@ import type { Config } from "../config/config.ts";
 import { texts } from "./config-dump.ts";
 
 export class StopLogger {
-  private readonly log: Logger;
-  private readonly config: Config;
-
-  constructor(log: Logger, config: Config) {
-    this.log = log;
-    this.config = config;
-  }
+  constructor(
+    private readonly log: Logger,
+    private readonly config: Config,
+  ) {}
 
   closing(): void {
     this.log.info(HERE, "closing etcd server", this.whose());

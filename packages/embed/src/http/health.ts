@@ -19,13 +19,11 @@ const ALARM_NAMES: Readonly<Record<number, string>> = { 1: "NOSPACE", 2: "CORRUP
 
 export class HealthEndpoint {
   readonly counters: HealthCounters = { success: 0, failures: 0 };
-  private readonly handle: MemberHandle;
-  private readonly log: Logger;
 
-  constructor(handle: MemberHandle, log: Logger) {
-    this.handle = handle;
-    this.log = log;
-  }
+  constructor(
+    private readonly handle: MemberHandle,
+    private readonly log: Logger,
+  ) {}
 
   serve(exchange: Exchange, { query }: RequestUrl): void {
     const member = this.handle.view;

@@ -45,8 +45,6 @@ export class ClientFaults {
 
 /** During an isolation, its steps in both directions wait, as segments do for a retransmission. */
 class FaultyCall implements ChannelCall {
-  private readonly faults: ClientFaults;
-  private readonly listener: ChannelListener;
   private readonly deadlineMs: number;
   private readonly heldSteps: (() => void)[] = [];
   private call: ChannelCall | undefined;
@@ -54,14 +52,12 @@ class FaultyCall implements ChannelCall {
   private isPaused = false;
 
   constructor(
-    faults: ClientFaults,
+    private readonly faults: ClientFaults,
     channel: Channel,
     path: string,
-    listener: ChannelListener,
+    private readonly listener: ChannelListener,
     options: ChannelCallOptions,
   ) {
-    this.faults = faults;
-    this.listener = listener;
     this.deadlineMs = performance.now() + options.timeoutMs;
     const mayLose = faults.responsesToLose > 0 && WRITE_PATHS.includes(path);
     const inner: ChannelListener = {

@@ -72,11 +72,9 @@ export async function startCluster(options: ClusterOptions = {}): Promise<EtcdCl
 class EmbeddedCluster implements EtcdCluster {
   readonly members: EmbeddedServer[] = [];
   private readonly clients = new OwnedClients();
-  private readonly signal: AbortSignal | undefined;
   private readonly onAbort = (): void => void this.close();
 
-  constructor(signal: AbortSignal | undefined) {
-    this.signal = signal;
+  constructor(private readonly signal: AbortSignal | undefined) {
     signal?.addEventListener("abort", this.onAbort);
   }
 

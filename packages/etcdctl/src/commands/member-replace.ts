@@ -88,10 +88,6 @@ export async function replaceMember(
 }
 
 class Replacer {
-  private readonly session: ReplaceSession;
-  private readonly client: Client;
-  private readonly observer: ObserveOptions;
-  private readonly write: (text: string) => void;
   /** Set by the first step of `run`. */
   private replacement!: Replacement;
   private readonly givenEndpoints: readonly string[];
@@ -102,15 +98,11 @@ class Replacer {
   private hasComparedNewMember = false;
 
   constructor(
-    session: ReplaceSession,
-    client: Client,
-    observer: ObserveOptions,
-    write: (text: string) => void,
+    private readonly session: ReplaceSession,
+    private readonly client: Client,
+    private readonly observer: ObserveOptions,
+    private readonly write: (text: string) => void,
   ) {
-    this.session = session;
-    this.client = client;
-    this.observer = observer;
-    this.write = write;
     this.givenEndpoints = client.pool.endpoints;
   }
 

@@ -19,16 +19,14 @@ interface ProcessStatus {
 const POLL_INTERVAL_MS = 50;
 
 export class ProcessTree {
-  private readonly child: ChildProcess;
-  private readonly marker: string;
   /** The start time of each descendant that was alive at the last scan, by process ID. */
   private descendants = new Map<number, string>();
 
   /** `marker` is an entry `NAME=VALUE` that only the environment of this child has. */
-  constructor(child: ChildProcess, marker: string) {
-    this.child = child;
-    this.marker = marker;
-  }
+  constructor(
+    private readonly child: ChildProcess,
+    private readonly marker: string,
+  ) {}
 
   /** Adds orphans and the children of all known processes, and forgets those that have ended. */
   scan(): void {

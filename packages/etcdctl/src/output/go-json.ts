@@ -15,11 +15,7 @@ export interface JsonObject {
 }
 
 export class RawJson {
-  readonly text: string;
-
-  constructor(text: string) {
-    this.text = text;
-  }
+  constructor(readonly text: string) {}
 }
 
 export function jsonText(value: Json): string {

@@ -53,15 +53,13 @@ export class Session<Values = unknown> {
   readonly flags: Values & GlobalFlags;
   /** `--command-timeout` */
   readonly timeoutMs: number;
-  readonly invocation: Invocation<Values & GlobalFlags>;
   private clientMade: Client | undefined;
   private readonly opened: Client[] = [];
   private credentialsMade: Promise<Credentials | undefined> | undefined;
 
-  constructor(invocation: Invocation<Values & GlobalFlags>) {
+  constructor(readonly invocation: Invocation<Values & GlobalFlags>) {
     this.flags = invocation.flags;
     this.timeoutMs = this.flags["command-timeout"] / MILLISECOND;
-    this.invocation = invocation;
     this.hex = this.flags.hex;
     const format = FORMATS.find((known) => known === this.flags["write-out"]);
     if (format === undefined) throw new CommandError(EXIT_BAD_FEATURE, "unsupported output format");

@@ -378,11 +378,8 @@ class WaitingCall implements PendingCall {
   /** Whether the call may try another server. */
   readonly failsFast: boolean;
   private readonly hadTime: boolean;
-  private readonly path: string;
   private readonly metadata: readonly string[];
   private readonly endsMs: number;
-  private readonly listener: CallListener;
-  private readonly channel: GrpcChannel;
   private timer: NodeJS.Timeout | undefined;
   private readonly messages: Uint8Array[] = [];
   private ended = false;
@@ -390,15 +387,17 @@ class WaitingCall implements PendingCall {
   private over = false;
   private call: ClientCall | undefined;
 
-  constructor(path: string, options: CallOptions, listener: CallListener, channel: GrpcChannel) {
+  constructor(
+    private readonly path: string,
+    options: CallOptions,
+    private readonly listener: CallListener,
+    private readonly channel: GrpcChannel,
+  ) {
     const { metadata = [], timeoutMs = Number.POSITIVE_INFINITY, connectWaitMs } = options;
     this.failsFast = connectWaitMs !== undefined;
     this.hadTime = timeoutMs > 1;
-    this.path = path;
     this.metadata = metadata;
     this.endsMs = performance.now() + timeoutMs;
-    this.listener = listener;
-    this.channel = channel;
     if (connectWaitMs !== undefined && connectWaitMs < timeoutMs)
       this.timer = setTimeout(() => this.fail(channel.unreadyStatus), connectWaitMs);
     else if (timeoutMs !== Number.POSITIVE_INFINITY)

@@ -22,13 +22,10 @@ const CLOSING: CallStatus = { code: Code.Canceled, text: "grpc: the client conne
 export class LocalChannel {
   /** False after `close`. */
   isReady = true;
-  private readonly router: Router;
   private readonly peer = localPeer();
   private readonly calls = new Set<ChannelCall>();
 
-  constructor(router: Router) {
-    this.router = router;
-  }
+  constructor(private readonly router: Router) {}
 
   /** Starts a call. `listener.onStatus` is called exactly once. */
   open(path: string, listener: CallListener, { metadata = [], timeoutMs }: CallOptions = {}): PendingCall {
@@ -48,9 +45,6 @@ export class LocalChannel {
 
 class ChannelCall implements PendingCall, StreamSink {
   queuedBytes = 0;
-  private readonly router: Router;
-  private readonly listener: CallListener;
-  private readonly onClosed: () => void;
   private call: LocalUnaryCall | LocalStreamCall | undefined;
   private hasOneRequest = false;
   /** Undefined marks the end of the requests. */
@@ -62,11 +56,11 @@ class ChannelCall implements PendingCall, StreamSink {
   private scheduled = false;
   private closed = false;
 
-  constructor(router: Router, listener: CallListener, onClosed: () => void) {
-    this.router = router;
-    this.listener = listener;
-    this.onClosed = onClosed;
-  }
+  constructor(
+    private readonly router: Router,
+    private readonly listener: CallListener,
+    private readonly onClosed: () => void,
+  ) {}
 
   start(path: string, origin: CallOrigin): void {
     const { router } = this;

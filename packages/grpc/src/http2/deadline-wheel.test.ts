@@ -4,16 +4,14 @@ import fc from "fast-check";
 import { DeadlineWheel, FIRED_AT_ONCE, WHEEL_TICK_MS, type WheelEntry } from "./deadline-wheel.ts";
 
 class Entry implements WheelEntry {
-  readonly deadline: number;
   wheelSlot = -1;
   wheelNext: WheelEntry | undefined = undefined;
   wheelPrevious: WheelEntry | undefined = undefined;
-  private readonly onDue: (entry: Entry) => void;
 
-  constructor(deadline: number, onDue: (entry: Entry) => void) {
-    this.deadline = deadline;
-    this.onDue = onDue;
-  }
+  constructor(
+    readonly deadline: number,
+    private readonly onDue: (entry: Entry) => void,
+  ) {}
 
   onDeadline(): void {
     this.onDue(this);

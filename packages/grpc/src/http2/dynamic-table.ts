@@ -16,15 +16,12 @@ export class DynamicTable {
   /** Number of entries. */
   length = 0;
   sizeBytes = 0;
-  capacityBytes: number;
   // A ring: entry 0 (the newest) is at `head`, older ones follow. Its length is a power of two.
   private names: string[] = new Array(16).fill("");
   private values: string[] = new Array(16).fill("");
   private head = 0;
 
-  constructor(capacityBytes: number) {
-    this.capacityBytes = capacityBytes;
-  }
+  constructor(public capacityBytes: number) {}
 
   name(index: number): string {
     return this.names[(this.head + index) & (this.names.length - 1)]!;

@@ -24,7 +24,6 @@ const LONG_FRAME_BYTES = 1024;
 const TYPE = 3;
 
 export class FrameSplitter {
-  private readonly sink: FrameSink;
   private readonly frame = new Frame();
   /**
    * The incomplete frame: its first `partialLength` bytes. The buffer has the size of the frame
@@ -38,9 +37,7 @@ export class FrameSplitter {
   private stopped = false;
   private closed = false;
 
-  constructor(sink: FrameSink) {
-    this.sink = sink;
-  }
+  constructor(private readonly sink: FrameSink) {}
 
   get heldBytes(): number {
     return this.partial.length + this.waitingBytes;

@@ -183,13 +183,11 @@ export class HeadersTemplate {
   private frame: Buffer = NO_FRAME;
   /** The encoder's generation for which `frame` is valid. */
   private generation = -1;
-  private readonly flags: number;
-  private readonly fields: readonly (readonly [name: string, value: string])[];
 
-  constructor(flags: number, fields: readonly (readonly [name: string, value: string])[]) {
-    this.flags = flags;
-    this.fields = fields;
-  }
+  constructor(
+    private readonly flags: number,
+    private readonly fields: readonly (readonly [name: string, value: string])[],
+  ) {}
 
   /** Writes at most TEMPLATE_BYTES_MAX. Returns the position behind. */
   put(encoder: HpackEncoder, bytes: Buffer, position: number, streamId: number): number {

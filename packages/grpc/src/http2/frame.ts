@@ -181,13 +181,10 @@ export class Frame {
 
 /** A protocol error that ends the connection. GOAWAY carries its code and text. */
 export class ConnectionError {
-  readonly code: ErrorCode;
-  readonly text: string;
-
-  constructor(code: ErrorCode, text: string) {
-    this.code = code;
-    this.text = text;
-  }
+  constructor(
+    readonly code: ErrorCode,
+    readonly text: string,
+  ) {}
 }
 
 export function connectionError(code: ErrorCode, text: string): ConnectionError {

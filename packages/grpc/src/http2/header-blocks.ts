@@ -50,14 +50,13 @@ export class HeaderBlocks<Head extends object> {
   private collected: Buffer = NO_BYTES;
   private collectedLength = 0;
   private frames = 0;
-  private readonly listBytesMax: number;
   private readonly decoder: HpackDecoder;
   private readonly cache = new HeaderCache<Head>();
-  private readonly validate: ValidateFields<Head>;
 
-  constructor(listBytesMax: number, validate: ValidateFields<Head>) {
-    this.listBytesMax = listBytesMax;
-    this.validate = validate;
+  constructor(
+    private readonly listBytesMax: number,
+    private readonly validate: ValidateFields<Head>,
+  ) {
     this.decoder = new HpackDecoder(INITIAL_HEADER_TABLE_BYTES, listBytesMax);
   }
 

@@ -19,17 +19,13 @@ interface AccountedStream {
 
 /** A buffer that requests have views of. */
 export class Pin {
-  readonly bytes: number;
   /** Number of requests that need the buffer. */
   count = 0;
 
-  constructor(bytes: number) {
-    this.bytes = bytes;
-  }
+  constructor(readonly bytes: number) {}
 }
 
 export class MemoryAccounting {
-  readonly account: ByteAccount;
   /** Total memory held now. */
   bytes = CONNECTION_BYTES;
   /** The total last reported to the account. */
@@ -39,9 +35,7 @@ export class MemoryAccounting {
   private pinned: Buffer | undefined = undefined;
   private lastPin = new Pin(0);
 
-  constructor(account: ByteAccount) {
-    this.account = account;
-  }
+  constructor(readonly account: ByteAccount) {}
 
   hold(stream: AccountedStream, bytes: number): void {
     stream.heldBytes += bytes;

@@ -52,14 +52,12 @@ export class Outgoing {
   private readonly waiting = new Set<SendingStream>();
   private firstReady: SendingStream | undefined = undefined;
   private lastReady: SendingStream | undefined = undefined;
-  private readonly memory: MemoryAccounting;
-  private readonly writeEarly: () => void;
 
   /** `writeEarly` writes the output within the turn, so that large responses need no queue. */
-  constructor(memory: MemoryAccounting, writeEarly: () => void) {
-    this.memory = memory;
-    this.writeEarly = writeEarly;
-  }
+  constructor(
+    private readonly memory: MemoryAccounting,
+    private readonly writeEarly: () => void,
+  ) {}
 
   /**
    * Returns true if DATA of this size can leave now without overtaking anything. The windows are

@@ -47,9 +47,6 @@ export interface LinkOptions {
 
 export class SocketLink<C extends Http2Connection> implements ConnectionHost, TurnMember {
   readonly connection: C;
-  private readonly turns: Turns;
-  private readonly socket: Socket;
-  private readonly options: LinkOptions;
   private turnFull = false;
   private unread = false;
   private ending = false;
@@ -63,10 +60,12 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
   private readonly liveness: Keepalive | undefined;
   private timer: NodeJS.Timeout | undefined;
 
-  constructor(turns: Turns, socket: Socket, options: LinkOptions, connect: (host: ConnectionHost) => C) {
-    this.turns = turns;
-    this.socket = socket;
-    this.options = options;
+  constructor(
+    private readonly turns: Turns,
+    private readonly socket: Socket,
+    private readonly options: LinkOptions,
+    connect: (host: ConnectionHost) => C,
+  ) {
     const { keepaliveIntervalMs, keepaliveTimeoutMs } = options.keepalive;
     this.liveness =
       keepaliveIntervalMs > 0

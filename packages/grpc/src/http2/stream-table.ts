@@ -26,15 +26,12 @@ export class StreamTable {
   private readonly endedEarly: Http2Stream[] = [];
   /** The same for earlier turns. */
   private readonly lingering = new Set<Http2Stream>();
-  private readonly host: DeadlineHost;
-  private readonly outgoing: Outgoing;
-  private readonly memory: MemoryAccounting;
 
-  constructor(host: DeadlineHost, outgoing: Outgoing, memory: MemoryAccounting) {
-    this.host = host;
-    this.outgoing = outgoing;
-    this.memory = memory;
-  }
+  constructor(
+    private readonly host: DeadlineHost,
+    private readonly outgoing: Outgoing,
+    private readonly memory: MemoryAccounting,
+  ) {}
 
   get size(): number {
     return this.open.size;

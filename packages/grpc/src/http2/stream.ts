@@ -47,8 +47,6 @@ export interface StreamConnection {
 }
 
 export abstract class Http2Stream implements SendingStream, WheelEntry {
-  readonly connection: StreamConnection;
-  readonly id: number;
   /** The peer has sent END_STREAM, or the stream was removed. */
   remoteClosed = false;
   /** Our last frame has been written. */
@@ -73,9 +71,10 @@ export abstract class Http2Stream implements SendingStream, WheelEntry {
   wheelNext: WheelEntry | undefined = undefined;
   wheelPrevious: WheelEntry | undefined = undefined;
 
-  constructor(connection: StreamConnection, id: number) {
-    this.connection = connection;
-    this.id = id;
+  constructor(
+    readonly connection: StreamConnection,
+    readonly id: number,
+  ) {
     this.receiveWindow = connection.options.streamWindowBytes;
   }
 

@@ -44,11 +44,8 @@ export class Turns {
   private readonly deadlines = new DeadlineWheel(performance.now());
   private deadlineTimer: NodeJS.Timeout | undefined = undefined;
   private deadlineTimerAtMs = Number.POSITIVE_INFINITY;
-  private readonly onTurnEnd: () => void;
 
-  constructor(onTurnEnd: () => void) {
-    this.onTurnEnd = onTurnEnd;
-  }
+  constructor(private readonly onTurnEnd: () => void) {}
 
   nowMs(): number {
     return performance.now();

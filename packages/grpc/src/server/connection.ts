@@ -295,11 +295,8 @@ const IDLE_PING_MIN_TIME_MS = 7_200_000;
 class KeepaliveEnforcer {
   private strikes = 0;
   private lastPingMs = Number.NEGATIVE_INFINITY;
-  private readonly minTimeMs: number;
 
-  constructor(minTimeMs: number) {
-    this.minTimeMs = minTimeMs;
-  }
+  constructor(private readonly minTimeMs: number) {}
 
   /**
    * Returns true if this ping is one too many. `responded`: HEADERS or DATA were sent since the

@@ -39,13 +39,10 @@ export interface CallOrigin {
 }
 
 export class LocalMetadata implements Metadata {
-  readonly fields: readonly string[];
   memo: unknown = undefined;
 
   /** `fields`: name in lower case, value, name, value. */
-  constructor(fields: readonly string[]) {
-    this.fields = fields;
-  }
+  constructor(readonly fields: readonly string[]) {}
 
   get(name: string): string | undefined {
     const { fields } = this;

@@ -7,13 +7,10 @@ const SOURCE_BUFFER_BYTES = 2 * 1024 * 1024;
 
 /** `onDrain` and `onCancel` must be those of the call's listener. */
 export class ResponsePipe {
-  private readonly call: StreamCall;
   private readonly controller = new AbortController();
   private wake = () => {};
 
-  constructor(call: StreamCall) {
-    this.call = call;
-  }
+  constructor(private readonly call: StreamCall) {}
 
   /** Aborts when the call is cancelled. The source must then end. */
   get signal(): AbortSignal {

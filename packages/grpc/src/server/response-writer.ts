@@ -16,7 +16,6 @@ const CONTENT_TYPE = "application/grpc";
 const STATUS_TEXT_MAX = 4000;
 
 export class ResponseWriter {
-  private readonly writer: FrameWriter;
   private readonly ordinaryHead = new HeadersTemplate(Flag.END_HEADERS, [
     [":status", "200"],
     ["content-type", CONTENT_TYPE],
@@ -25,9 +24,7 @@ export class ResponseWriter {
     ["grpc-status", "0"],
   ]);
 
-  constructor(writer: FrameWriter) {
-    this.writer = writer;
-  }
+  constructor(private readonly writer: FrameWriter) {}
 
   /** A complete ordinary response: head, message, OK. */
   unary<T>(streamId: number, size: number, encode: EncodeInto<T>, message: T): void {

@@ -517,11 +517,7 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
 
 /** Passes events of a server stream to its listener, after the request. */
 class ServerStreamEvents implements StreamListener {
-  private readonly listener: ServerStreamListener | undefined;
-
-  constructor(listener: ServerStreamListener | undefined) {
-    this.listener = listener;
-  }
+  constructor(private readonly listener: ServerStreamListener | undefined) {}
 
   onMessage(): void {}
 

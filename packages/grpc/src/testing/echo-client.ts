@@ -15,10 +15,7 @@ export function echoClient(options = {}): WireClient {
 /** Records as text what a service receives on a stream. */
 export class Listening implements StreamListener {
   readonly events: string[] = [];
-  readonly call: StreamCall;
-  constructor(call: StreamCall) {
-    this.call = call;
-  }
+  constructor(readonly call: StreamCall) {}
   onMessage(bytes: Buffer): void {
     this.events.push(bytes.length > 20 ? `${bytes.length} bytes` : bytes.toString());
   }

@@ -40,11 +40,8 @@ export interface ConnectionOwner {
 }
 
 export class Connection implements RequestTransport {
-  readonly socket: Socket;
-  readonly gate: InputGate | undefined;
   readonly account: ByteAccount;
   queuedBytes = 0;
-  private readonly owner: ConnectionOwner;
   private readonly reader = new RequestReader();
   private request: ServedRequest | undefined;
   /** At least one response has left. */
@@ -62,10 +59,11 @@ export class Connection implements RequestTransport {
   private timer: NodeJS.Timeout | undefined;
   private timerMs = 0;
 
-  constructor(socket: Socket, owner: ConnectionOwner, gate: InputGate | undefined) {
-    this.socket = socket;
-    this.gate = gate;
-    this.owner = owner;
+  constructor(
+    readonly socket: Socket,
+    private readonly owner: ConnectionOwner,
+    readonly gate: InputGate | undefined,
+  ) {
     this.account = owner.budget.open(() => socket.destroy(), undefined, gate?.owner);
     socket.allowHalfOpen = true;
     socket.on("end", this.onEnd);

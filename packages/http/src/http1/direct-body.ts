@@ -10,14 +10,13 @@ import type { ByteAccount } from "@etcd-ts/base";
 import { encodeChunk } from "./response-head.ts";
 
 export class DirectBody {
-  private readonly socket: Socket;
-  private readonly account: ByteAccount;
   private countedBytes = 0;
 
   /** From now on a half-close is a disconnect, which otherwise only a later write would show. */
-  constructor(socket: Socket, account: ByteAccount) {
-    this.socket = socket;
-    this.account = account;
+  constructor(
+    private readonly socket: Socket,
+    private readonly account: ByteAccount,
+  ) {
     socket.once("end", () => socket.destroy());
   }
 

@@ -69,7 +69,6 @@ const HIGH_WATER_BYTES = 64 * 1024;
 const CLOSE = /^close$/i;
 
 export class ServedRequest {
-  readonly head: RequestHead;
   /** Set by the handler. Called if the client leaves before the response has ended. */
   onDisconnect: () => void = ignore;
   /** Set by the handler. Called when fewer bytes wait to leave than before. */
@@ -82,7 +81,6 @@ export class ServedRequest {
   openEnded = false;
   /** Whether the connection will serve another request after this one. */
   persistent: boolean;
-  private readonly transport: RequestTransport;
   private listener: BodyListener | undefined;
   private bodyPaused = false;
   private bodyEnded = false;
@@ -95,10 +93,11 @@ export class ServedRequest {
   /** Body bytes that arrived without a reader; the response waits for the end of the body. */
   private unreadBytes = 0;
 
-  constructor(head: RequestHead, transport: RequestTransport) {
-    this.head = head;
+  constructor(
+    readonly head: RequestHead,
+    private readonly transport: RequestTransport,
+  ) {
     this.persistent = head.persistent;
-    this.transport = transport;
   }
 
   /**

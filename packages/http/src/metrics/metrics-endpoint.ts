@@ -22,15 +22,12 @@ const PROTOBUF =
 const ENCODINGS_LENGTH = 1000;
 
 export class MetricsEndpoint {
-  private readonly collect: () => Iterable<Family>;
   private served = 0;
   private inFlight = 0;
   /** The scrapes of this turn. */
   private waiting: Exchange[] = [];
 
-  constructor(collect: () => Iterable<Family>) {
-    this.collect = collect;
-  }
+  constructor(private readonly collect: () => Iterable<Family>) {}
 
   /**
    * All scrapes of a turn share one collection: it takes some milliseconds, in which nobody else is

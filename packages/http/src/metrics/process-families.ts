@@ -25,11 +25,9 @@ const KIBIBYTE = 1024;
 const LAG_INTERVAL_MS = 250;
 
 export class ProcessFamilies {
-  private readonly collections: GcObserver;
   private readonly delay = monitorEventLoopDelay({ resolution: LAG_INTERVAL_MS });
 
-  constructor(collections: GcObserver) {
-    this.collections = collections;
+  constructor(private readonly collections: GcObserver) {
     this.delay.enable();
   }
 

@@ -43,15 +43,13 @@ export class TestServer {
 }
 
 export class TestClient {
-  readonly socket: Socket;
   /** Everything received, one character a byte. */
   text = "";
   /** The server has ended the connection, or it broke. */
   ended = false;
   private onChange: () => void = () => {};
 
-  constructor(socket: Socket) {
-    this.socket = socket;
+  constructor(readonly socket: Socket) {
     socket.setNoDelay(true);
     socket.on("data", (bytes: Buffer) => {
       this.text += bytes.toString("latin1");

@@ -117,15 +117,14 @@ export function decodeEnd(payload: Uint8Array): RecordTail {
  * for the same disk.
  */
 export class BlockWriter {
-  private readonly file: DiskFile;
-  private readonly syncs: boolean;
   private position = 0;
   private synced = 0;
   private crc = 0;
 
-  constructor(file: DiskFile, syncs: boolean) {
-    this.file = file;
-    this.syncs = syncs;
+  constructor(
+    private readonly file: DiskFile,
+    private readonly syncs: boolean,
+  ) {
     this.write(MAGIC);
   }
 
@@ -151,13 +150,11 @@ export class BlockWriter {
 
 /** Reads blocks. Throws CheckpointDiscarded if they are damaged. */
 export class BlockReader {
-  private readonly file: DiskFile;
   private readonly size: number;
   private position = 0;
   private crc = 0;
 
-  constructor(file: DiskFile) {
-    this.file = file;
+  constructor(private readonly file: DiskFile) {
     this.size = file.size();
     if (this.read(MAGIC.length).some((byte, i) => byte !== MAGIC[i]))
       throw new CheckpointDiscarded("it does not begin as one");

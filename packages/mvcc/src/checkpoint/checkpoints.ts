@@ -91,7 +91,6 @@ interface Writing {
 }
 
 export class Checkpoints {
-  private readonly context: CheckpointsContext;
   private writing: Writing | undefined;
   /**
    * The index's changes at the last checkpoint, of this run or the one before, and the compaction
@@ -104,9 +103,7 @@ export class Checkpoints {
   /** The member is stopping: the last checkpoint is made at once, and no other begins. */
   private stopped = false;
 
-  constructor(context: CheckpointsContext) {
-    this.context = context;
-  }
+  constructor(private readonly context: CheckpointsContext) {}
 
   /**
    * Call if the member started from a checkpoint. `added`: how many later records the database had.

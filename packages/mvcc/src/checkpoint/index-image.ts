@@ -33,8 +33,6 @@ const HISTORIES_PER_BLOCK = 16 * 1024;
 const GENERATION_ENTRIES_PER_BLOCK = 8 * 1024;
 
 export class IndexImage implements SupersededLeases {
-  readonly revision: number;
-  private readonly index: KeyIndex;
   private readonly leases = new Map<number, bigint>();
   private phase: "keys" | "histories" | "generations" | "done" = "keys";
 
@@ -65,10 +63,11 @@ export class IndexImage implements SupersededLeases {
 
   private generationPosition: number;
 
-  constructor(index: KeyIndex, revision: number) {
+  constructor(
+    private readonly index: KeyIndex,
+    readonly revision: number,
+  ) {
     assert(index.supersededLeases === undefined, "one image at a time");
-    this.index = index;
-    this.revision = revision;
     this.slotOfNumber = new Int32Array(index.slots.count);
     this.numberOfSlot = new Int32Array(index.slots.end);
     this.generationPosition = index.generations.positionAfter(-1);

@@ -33,13 +33,9 @@ export const SCHEDULED_COMPACTION = Buffer.from("scheduledCompactRev");
 export const FINISHED_COMPACTION = Buffer.from("finishedCompactRev");
 
 export class Removal implements Task, FinishedCompaction {
-  readonly revision: number;
   /** Set when the removal is done, if this compaction's hash is to be kept. */
   hash: CompactionHash | undefined;
   removed = 0;
-  private readonly state: StoreState;
-  private readonly previousRevision: number;
-  private readonly isHashed: boolean;
   private hashing: RevisionHash | undefined;
   private counting: CountScan | undefined;
   private hasBegun = false;
@@ -57,12 +53,12 @@ export class Removal implements Task, FinishedCompaction {
    * `previousRevision`: the compaction before. `isHashed`: that one was finished when this one was
    * requested.
    */
-  constructor(state: StoreState, revision: number, previousRevision: number, isHashed: boolean) {
-    this.state = state;
-    this.revision = revision;
-    this.previousRevision = previousRevision;
-    this.isHashed = isHashed;
-  }
+  constructor(
+    private readonly state: StoreState,
+    readonly revision: number,
+    private readonly previousRevision: number,
+    private readonly isHashed: boolean,
+  ) {}
 
   run(budget: number): Progress {
     if (this.state.isWriting || this.state.isReadBelow(this.revision)) return "more";

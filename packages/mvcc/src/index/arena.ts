@@ -403,15 +403,12 @@ function isFull(slab: Slab): boolean {
  * memory.
  */
 class ClockHand {
-  private readonly slabs: readonly (Slab | undefined)[];
   /** Where it continues: a slab, and an offset in it for slots of this size. */
   private slab = 0;
   private offset = 0;
   private slotBytes = 0;
 
-  constructor(slabs: readonly (Slab | undefined)[]) {
-    this.slabs = slabs;
-  }
+  constructor(private readonly slabs: readonly (Slab | undefined)[]) {}
 
   /** The reference of the next value. There must be one. */
   next(): number {

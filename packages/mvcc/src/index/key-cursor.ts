@@ -18,16 +18,13 @@ export class KeyCursor {
   slots = 0;
   entry = 0;
   end = 0;
-  private readonly tree: KeyTree;
   private readonly nodes = new Int32Array(24);
   private readonly entries = new Int32Array(24);
   private high: Uint8Array | undefined;
   private liveOnly = false;
   private isLast = false;
 
-  constructor(tree: KeyTree) {
-    this.tree = tree;
-  }
+  constructor(private readonly tree: KeyTree) {}
 
   /**
    * Goes to the first entry at or above `low`. The range ends below `high`, or with the last key if

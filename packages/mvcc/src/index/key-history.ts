@@ -38,7 +38,6 @@ export interface HistoryParts {
 export class KeyHistory {
   private readonly arena = new Arena();
   private long = new Map<number, LongHistory>();
-  private readonly slots: KeySlots;
 
   // The entry that was last found or read.
   main = 0;
@@ -47,9 +46,7 @@ export class KeyHistory {
   create = 0;
   version = 0;
 
-  constructor(slots: KeySlots) {
-    this.slots = slots;
-  }
+  constructor(private readonly slots: KeySlots) {}
 
   get slabBytes(): number {
     return this.arena.slabBytes;

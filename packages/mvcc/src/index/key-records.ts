@@ -34,17 +34,15 @@ const QUIET_SHARE = 7 / 8;
 const EVACUATION_LOOK = 4;
 
 export class KeyRecords {
-  private readonly arena: Arena;
-  private readonly slots: KeySlots;
-  private readonly valueBytesMax: number;
   private readonly quietBytesMax: number;
   /** Whether reads are recorded, because values must leave memory now or soon. */
   notesReads = false;
 
-  constructor(arena: Arena, slots: KeySlots, valueBytesMax: number) {
-    this.arena = arena;
-    this.slots = slots;
-    this.valueBytesMax = valueBytesMax;
+  constructor(
+    private readonly arena: Arena,
+    private readonly slots: KeySlots,
+    private readonly valueBytesMax: number,
+  ) {
     this.quietBytesMax = QUIET_SHARE * valueBytesMax;
   }
 

@@ -18,14 +18,12 @@ const HEAD_BYTES = 8;
 const SMALL = 512;
 
 export class KeySort {
-  private readonly slots: KeySlots;
-  private readonly arena: Arena;
   private readonly counts = new Int32Array(DIGITS);
 
-  constructor(slots: KeySlots, arena: Arena) {
-    this.slots = slots;
-    this.arena = arena;
-  }
+  constructor(
+    private readonly slots: KeySlots,
+    private readonly arena: Arena,
+  ) {}
 
   sort(slots: Int32Array): void {
     this.sortGroup(slots, 0);

@@ -54,18 +54,16 @@ export class KeyTree {
   /** The last key searched for does not begin with the prefix of its leaf. */
   private foreignPrefix = false;
 
-  readonly capacity: number;
   readonly leaves: NodePool;
   readonly branches: NodePool;
   private readonly nodes: TreeNodes;
   private readonly balance: TreeBalance;
-  private readonly arena: Arena;
-  private readonly slots: KeySlots;
 
-  constructor(slots: KeySlots, arena: Arena, capacity: number) {
-    this.slots = slots;
-    this.arena = arena;
-    this.capacity = capacity;
+  constructor(
+    private readonly slots: KeySlots,
+    private readonly arena: Arena,
+    readonly capacity: number,
+  ) {
     this.nodes = new TreeNodes(slots, arena, capacity);
     this.leaves = this.nodes.leaves;
     this.branches = this.nodes.branches;
@@ -345,15 +343,14 @@ export class KeyTree {
  * the path of the last search. This is rare, so the path is searched again after each split.
  */
 class TreeBalance {
-  private readonly tree: KeyTree;
-  private readonly nodes: TreeNodes;
   private readonly leaves: NodePool;
   private readonly branches: NodePool;
   private readonly capacity: number;
 
-  constructor(tree: KeyTree, nodes: TreeNodes) {
-    this.tree = tree;
-    this.nodes = nodes;
+  constructor(
+    private readonly tree: KeyTree,
+    private readonly nodes: TreeNodes,
+  ) {
     this.leaves = nodes.leaves;
     this.branches = nodes.branches;
     this.capacity = tree.capacity;

@@ -21,15 +21,12 @@ export interface PoolParts {
 }
 
 export class NodePool {
-  readonly nodeWords: number;
   readonly chunks: Int32Array[] = [];
   count = 0;
   private end = 0;
   private readonly freed: number[] = [];
 
-  constructor(nodeWords: number) {
-    this.nodeWords = nodeWords;
-  }
+  constructor(readonly nodeWords: number) {}
 
   allocate(): number {
     this.count++;

@@ -27,18 +27,16 @@ export class CompareScan {
   holds = true;
   /** What remained of the last slice's budget. */
   left = 0;
-  private readonly state: StoreState;
-  private readonly compare: Compare;
-  private readonly revision: number;
   private readonly high: Uint8Array | undefined;
   private low: Uint8Array;
   private cursor: KeyCursor | undefined;
   private found = 0;
 
-  constructor(state: StoreState, compare: Compare, revision: number) {
-    this.state = state;
-    this.compare = compare;
-    this.revision = revision;
+  constructor(
+    private readonly state: StoreState,
+    private readonly compare: Compare,
+    private readonly revision: number,
+  ) {
     this.low = compare.key;
     this.high = rangeHigh(compare.key, compare.rangeEnd);
   }

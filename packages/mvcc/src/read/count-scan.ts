@@ -13,15 +13,14 @@ export class CountScan {
   count: number;
   private position: number;
   private readonly end: number;
-  private readonly index: KeyIndex;
-  private readonly low: Uint8Array;
-  private readonly high: Uint8Array | undefined;
   private readonly isEverything: boolean;
 
-  constructor(index: KeyIndex, low: Uint8Array, high: Uint8Array | undefined, revision: number) {
-    this.index = index;
-    this.low = low;
-    this.high = high;
+  constructor(
+    private readonly index: KeyIndex,
+    private readonly low: Uint8Array,
+    private readonly high: Uint8Array | undefined,
+    revision: number,
+  ) {
     this.isEverything = high === undefined && (low.length === 0 || (low.length === 1 && low[0] === 0));
     this.count = index.countLive(low, high);
     this.end = index.generations.end;

@@ -24,8 +24,6 @@ export class KeyValueList {
   size = 0;
   /** Number of gaps. */
   gaps = 0;
-  private readonly arena: Arena;
-  private readonly tag: number;
   /** Encoded bytes of the first key-values. */
   private readonly chunks: Uint8Array[] = [];
   private chunkBytes = 0;
@@ -36,10 +34,10 @@ export class KeyValueList {
   private owned: (Uint8Array | undefined)[] = [];
 
   /** `tag` is the byte before each key-value: field number and wire type. */
-  constructor(arena: Arena, tag: number) {
-    this.arena = arena;
-    this.tag = tag;
-  }
+  constructor(
+    private readonly arena: Arena,
+    private readonly tag: number,
+  ) {}
 
   /** Adds the first `length` bytes of a record. */
   addRecord(reference: number, length: number): void {

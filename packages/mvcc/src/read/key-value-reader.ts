@@ -20,9 +20,6 @@ interface Gap {
 }
 
 export class KeyValueReader {
-  private readonly state: StoreState;
-  private readonly kvs: KeyValueList;
-  private readonly keysOnly: boolean;
   /**
    * A single key that was requested is likely to be requested again, so its value returns to
    * memory. A range would bring back many values that are not.
@@ -35,10 +32,12 @@ export class KeyValueReader {
   /** Bytes of the values that were read, but not added to the list. */
   private omittedBytes = 0;
 
-  constructor(state: StoreState, kvs: KeyValueList, keysOnly: boolean, keepsValues: boolean) {
-    this.state = state;
-    this.kvs = kvs;
-    this.keysOnly = keysOnly;
+  constructor(
+    private readonly state: StoreState,
+    private readonly kvs: KeyValueList,
+    private readonly keysOnly: boolean,
+    keepsValues: boolean,
+  ) {
     this.keepsValues = keepsValues;
   }
 

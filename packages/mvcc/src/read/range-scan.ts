@@ -37,15 +37,12 @@ const shared = new ResolvedChange();
 const chosen = new Int32Array(NODE_ENTRIES_LIMIT);
 
 export class RangeScan {
-  readonly revision: number;
   readonly kvs: KeyValueList;
   count = 0;
   more = false;
   /** What remained of the last slice's budget. */
   left = 0;
 
-  private readonly state: StoreState;
-  private readonly request: RangeRequest;
   private readonly high: Uint8Array | undefined;
   /** Number of key-values wanted: `limit`, or Infinity. */
   private readonly limit: number;
@@ -60,10 +57,12 @@ export class RangeScan {
   private fetched = 0;
 
   /** The store must be readable at `revision`. `tag`: see {@link KeyValueList}. */
-  constructor(state: StoreState, request: RangeRequest, revision: number, tag = KVS_TAG) {
-    this.state = state;
-    this.request = request;
-    this.revision = revision;
+  constructor(
+    private readonly state: StoreState,
+    private readonly request: RangeRequest,
+    readonly revision: number,
+    tag = KVS_TAG,
+  ) {
     this.kvs = new KeyValueList(state.index.arena, tag);
     this.low = request.key;
     this.high = rangeHigh(request.key, request.rangeEnd);

@@ -20,15 +20,13 @@ export class RangeTask implements ReadTask, PinnedReader {
   outcome: TaskResult | undefined;
   /** The first slice chooses the revision that the whole task reads. */
   revision = 0;
-  private readonly state: StoreState;
-  private readonly request: RangeRequest;
   private reading: RangeScan | undefined;
   private currentRevision = 0;
 
-  constructor(state: StoreState, request: RangeRequest) {
-    this.state = state;
-    this.request = request;
-  }
+  constructor(
+    private readonly state: StoreState,
+    private readonly request: RangeRequest,
+  ) {}
 
   get readBytes(): number {
     return this.reading?.kvs.size ?? 0;
@@ -79,9 +77,6 @@ export class StreamTask implements RangeStreamTask, PinnedReader {
   ended = false;
   /** The requested revision, until the first slice fixes it. */
   revision: number;
-  private readonly state: StoreState;
-  private readonly request: RangeRequest;
-  private readonly maxRequestBytes: number;
   private currentRevision = 0;
   private reading: RangeScan | undefined;
   private low: Uint8Array;
@@ -91,10 +86,11 @@ export class StreamTask implements RangeStreamTask, PinnedReader {
   /** Number of keys in the whole range. Known with the first chunk. */
   private total = -1;
 
-  constructor(state: StoreState, request: RangeRequest, maxRequestBytes: number) {
-    this.state = state;
-    this.request = request;
-    this.maxRequestBytes = maxRequestBytes;
+  constructor(
+    private readonly state: StoreState,
+    private readonly request: RangeRequest,
+    private readonly maxRequestBytes: number,
+  ) {
     this.revision = request.revision;
     this.low = request.key;
     this.keysLeft = request.limit > 0 ? request.limit : Number.POSITIVE_INFINITY;

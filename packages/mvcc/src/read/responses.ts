@@ -39,14 +39,12 @@ const NOTHING = new Uint8Array(0);
 /** Bytes, then key-values, then bytes. */
 class KeyValuesMessage implements EncodedMessage {
   readonly size: number;
-  private readonly before: Uint8Array;
-  private readonly kvs: KeyValueList | undefined;
-  private readonly after: Uint8Array;
 
-  constructor(before: Uint8Array, kvs: KeyValueList | undefined, after: Uint8Array) {
-    this.before = before;
-    this.kvs = kvs;
-    this.after = after;
+  constructor(
+    private readonly before: Uint8Array,
+    private readonly kvs: KeyValueList | undefined,
+    private readonly after: Uint8Array,
+  ) {
     this.size = before.length + (kvs?.size ?? 0) + after.length;
   }
 
@@ -66,12 +64,11 @@ class KeyValuesMessage implements EncodedMessage {
 /** A message as the only field of another one, or as a member of ResponseOp. */
 class WrappedMessage implements EncodedMessage {
   readonly size: number;
-  private readonly tag: number;
-  private readonly inner: EncodedMessage;
 
-  constructor(tag: number, inner: EncodedMessage) {
-    this.tag = tag;
-    this.inner = inner;
+  constructor(
+    private readonly tag: number,
+    private readonly inner: EncodedMessage,
+  ) {
     this.size = 1 + sizeOfVarint(inner.size) + inner.size;
   }
 

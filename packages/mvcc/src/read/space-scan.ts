@@ -10,15 +10,14 @@ const change = new ResolvedChange();
 
 export class SpaceScan implements SpaceTask {
   readonly revision: number;
-  private readonly state: StoreState;
-  private readonly visit: VisitSpace;
   private main = 0;
   private sub = 0;
   private left = 0;
 
-  constructor(state: StoreState, visit: VisitSpace) {
-    this.state = state;
-    this.visit = visit;
+  constructor(
+    private readonly state: StoreState,
+    private readonly visit: VisitSpace,
+  ) {
     this.revision = state.currentRevision;
     state.readers.add(this);
   }

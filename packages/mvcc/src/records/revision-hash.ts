@@ -16,14 +16,12 @@ const scratch = new Uint8Array(18);
 
 export class RevisionHash {
   private crc = crc32cUpdate(0, BUCKET_NAME);
-  private readonly compactRevision: number;
-  private readonly keepsNothing: boolean;
 
   /** `keepsNothing`: a compaction at the hashed revision would keep no record. */
-  constructor(compactRevision: number, keepsNothing: boolean) {
-    this.compactRevision = compactRevision;
-    this.keepsNothing = keepsNothing;
-  }
+  constructor(
+    private readonly compactRevision: number,
+    private readonly keepsNothing: boolean,
+  ) {}
 
   get value(): number {
     return this.crc;

@@ -15,10 +15,6 @@ export interface PinnedReader {
 }
 
 export class StoreState {
-  readonly index: KeyIndex;
-  readonly backend: Backend;
-  readonly leases: LeaseAttachments;
-  readonly headers: ResponseHeaders;
   readonly readers = new Set<PinnedReader>();
   readonly countMemo = new CountMemo();
   readonly counters = new StoreCounters();
@@ -36,12 +32,12 @@ export class StoreState {
   /** A write task has run its first slice but not its last. */
   isWriting = false;
 
-  constructor(index: KeyIndex, backend: Backend, leases: LeaseAttachments, headers: ResponseHeaders) {
-    this.index = index;
-    this.backend = backend;
-    this.leases = leases;
-    this.headers = headers;
-  }
+  constructor(
+    readonly index: KeyIndex,
+    readonly backend: Backend,
+    readonly leases: LeaseAttachments,
+    readonly headers: ResponseHeaders,
+  ) {}
 
   /**
    * Whether a suspended read or the change listener still needs what a compaction at `revision`

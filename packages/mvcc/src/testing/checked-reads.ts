@@ -13,12 +13,10 @@ import { modelKv, type StoreWorld } from "./store-world.ts";
 
 /** Random reads of the store, whose responses must be those of the model. */
 export class CheckedReads {
-  private readonly world: StoreWorld;
   private readonly model: StoreModel;
   private readonly requests: RandomRequests;
 
-  constructor(world: StoreWorld) {
-    this.world = world;
+  constructor(private readonly world: StoreWorld) {
     this.model = world.model;
     this.requests = world.requests;
   }

@@ -19,16 +19,15 @@ import { modelKv, type StoreWorld } from "./store-world.ts";
 
 /** Random writes to the store and to the model. Both must give the same responses. */
 export class CheckedWrites {
-  private readonly world: StoreWorld;
   private readonly model: StoreModel;
   private readonly requests: RandomRequests;
-  private readonly reads: CheckedReads;
 
-  constructor(world: StoreWorld, reads: CheckedReads) {
-    this.world = world;
+  constructor(
+    private readonly world: StoreWorld,
+    private readonly reads: CheckedReads,
+  ) {
     this.model = world.model;
     this.requests = world.requests;
-    this.reads = reads;
   }
 
   /** A restart of the world replaces it. */

@@ -15,13 +15,10 @@ import type { StoreModel } from "./store-model.ts";
 
 /** Random requests for tests of the store. Some of them refer to keys that the model has. */
 export class RandomRequests {
-  private readonly random: Random;
-  private readonly model: StoreModel;
-
-  constructor(random: Random, model: StoreModel) {
-    this.random = random;
-    this.model = model;
-  }
+  constructor(
+    private readonly random: Random,
+    private readonly model: StoreModel,
+  ) {}
 
   chance(n: number): boolean {
     return this.random.below(n) === 0;

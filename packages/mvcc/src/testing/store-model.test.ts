@@ -8,13 +8,11 @@ import { StoreWorld, type WorldOptions } from "./store-world.ts";
 
 /** Makes random calls to a store and its model. */
 class Comparison {
-  private readonly world: StoreWorld;
   private readonly model: StoreModel;
   private readonly reads: CheckedReads;
   private readonly writes: CheckedWrites;
 
-  constructor(world: StoreWorld) {
-    this.world = world;
+  constructor(private readonly world: StoreWorld) {
     this.model = world.model;
     this.reads = new CheckedReads(world);
     this.writes = new CheckedWrites(world, this.reads);

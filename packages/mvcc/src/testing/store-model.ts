@@ -41,14 +41,12 @@ export class StoreModel {
   revision = 1;
   compacted = -1;
   readonly leases = new Set<bigint>();
-  private readonly encode: (kv: ModelKeyValue) => Uint8Array;
-  private readonly encodeKey: (key: string) => Uint8Array;
   private sub = 0;
 
-  constructor(encode: (kv: ModelKeyValue) => Uint8Array, encodeKey: (key: string) => Uint8Array) {
-    this.encode = encode;
-    this.encodeKey = encodeKey;
-  }
+  constructor(
+    private readonly encode: (kv: ModelKeyValue) => Uint8Array,
+    private readonly encodeKey: (key: string) => Uint8Array,
+  ) {}
 
   // ---- reads ------------------------------------------------------------------------------------
 

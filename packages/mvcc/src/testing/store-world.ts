@@ -71,10 +71,8 @@ export class StoreWorld {
   /** Suspended reads, with the checks of their responses. */
   readonly suspended: { task: ReadTask | HashTask; check: () => void }[] = [];
   private readonly attached = new Map<string, bigint>();
-  private readonly options: WorldOptions;
 
-  constructor(options: WorldOptions) {
-    this.options = options;
+  constructor(private readonly options: WorldOptions) {
     this.random = new SeededRandom(options.seed);
     this.requests = new RandomRequests(this.random, this.model);
     this.backend = new FakeBackend(options.missing ? this.random : undefined);

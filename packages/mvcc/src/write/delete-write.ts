@@ -27,19 +27,17 @@ export class RangeDeletion {
   deleted = 0;
   /** What remained of the last slice's budget. */
   left = 0;
-  private readonly state: StoreState;
-  private readonly writer: Writer;
-  private readonly request: DeleteRangeRequest;
   private readonly previous: RangeScan | undefined;
   private isPreviousReady: boolean;
   private low: Uint8Array;
   private readonly high: Uint8Array | undefined;
   private cursor: KeyCursor | undefined;
 
-  constructor(state: StoreState, writer: Writer, request: DeleteRangeRequest) {
-    this.state = state;
-    this.writer = writer;
-    this.request = request;
+  constructor(
+    private readonly state: StoreState,
+    private readonly writer: Writer,
+    private readonly request: DeleteRangeRequest,
+  ) {
     this.low = request.key;
     this.high = rangeHigh(request.key, request.rangeEnd);
     state.counters.deletes++;

@@ -141,10 +141,6 @@ function leftBy(step: Step, index: number, budget: number): number {
 export class TxnTask implements WriteTask {
   outcome: TaskResult | undefined;
   revision = 0;
-  private readonly state: StoreState;
-  private readonly writer: Writer;
-  private readonly request: TxnRequest;
-  private readonly awaits: ResponseCheck;
   private isAwaited = true;
   /** Size of the responses so far. */
   private responseBytes = 0;
@@ -154,12 +150,12 @@ export class TxnTask implements WriteTask {
   /** Number of steps whose key-values are copied. */
   private copied = 0;
 
-  constructor(state: StoreState, writer: Writer, request: TxnRequest, awaits: ResponseCheck) {
-    this.state = state;
-    this.writer = writer;
-    this.request = request;
-    this.awaits = awaits;
-  }
+  constructor(
+    private readonly state: StoreState,
+    private readonly writer: Writer,
+    private readonly request: TxnRequest,
+    private readonly awaits: ResponseCheck,
+  ) {}
 
   run(budget: number): Progress {
     const { state, writer } = this;
@@ -264,16 +260,14 @@ export class ReadTxnTask implements ReadTask, PinnedReader {
   readBytes = 0;
   /** The first slice chooses the revision that the whole task reads. */
   revision = 0;
-  private readonly state: StoreState;
-  private readonly request: TxnRequest;
   private planning: TxnPlanning | undefined;
   private steps: Step[] | undefined;
   private next = 0;
 
-  constructor(state: StoreState, request: TxnRequest) {
-    this.state = state;
-    this.request = request;
-  }
+  constructor(
+    private readonly state: StoreState,
+    private readonly request: TxnRequest,
+  ) {}
 
   get heldBytes(): number {
     return this.readBytes + (this.steps?.[this.next]?.reading?.heldBytes ?? 0);

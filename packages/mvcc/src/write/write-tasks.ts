@@ -16,15 +16,12 @@ import type { Writer } from "./writer.ts";
 export class PutTask implements WriteTask {
   outcome: TaskResult | undefined;
   revision = 0;
-  private readonly state: StoreState;
-  private readonly writer: Writer;
-  private readonly request: PutRequest;
 
-  constructor(state: StoreState, writer: Writer, request: PutRequest) {
-    this.state = state;
-    this.writer = writer;
-    this.request = request;
-  }
+  constructor(
+    private readonly state: StoreState,
+    private readonly writer: Writer,
+    private readonly request: PutRequest,
+  ) {}
 
   run(): Progress {
     const { state, writer } = this;
@@ -50,16 +47,13 @@ export class PutTask implements WriteTask {
 export class DeleteRangeTask implements WriteTask {
   outcome: TaskResult | undefined;
   revision = 0;
-  private readonly state: StoreState;
-  private readonly writer: Writer;
-  private readonly request: DeleteRangeRequest;
   private deletion: RangeDeletion | undefined;
 
-  constructor(state: StoreState, writer: Writer, request: DeleteRangeRequest) {
-    this.state = state;
-    this.writer = writer;
-    this.request = request;
-  }
+  constructor(
+    private readonly state: StoreState,
+    private readonly writer: Writer,
+    private readonly request: DeleteRangeRequest,
+  ) {}
 
   run(budget: number): Progress {
     const { state, writer } = this;
@@ -85,17 +79,14 @@ const SORTED_AT_ONCE = 2000;
 export class DeleteKeysTask implements WriteTask {
   outcome: TaskResult | undefined;
   revision = 0;
-  private readonly state: StoreState;
-  private readonly writer: Writer;
-  private readonly keys: readonly string[];
   private readonly sorted = new SlicedSort<string>((a, b) => a < b);
   private sortedCount = 0;
 
-  constructor(state: StoreState, writer: Writer, keys: readonly string[]) {
-    this.state = state;
-    this.writer = writer;
-    this.keys = keys;
-  }
+  constructor(
+    private readonly state: StoreState,
+    private readonly writer: Writer,
+    private readonly keys: readonly string[],
+  ) {}
 
   run(budget: number): Progress {
     const { state, writer, keys, sorted } = this;

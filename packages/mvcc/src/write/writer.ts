@@ -14,12 +14,10 @@ import type { Changes } from "../state/store-types.ts";
 export class Writer {
   /** Number of changes so far, which is the next one's sub revision. */
   changed = 0;
-  private readonly state: StoreState;
   private readonly changes: ChangeList;
   private isListening = false;
 
-  constructor(state: StoreState) {
-    this.state = state;
+  constructor(private readonly state: StoreState) {
     this.changes = new ChangeList(state.index.arena);
   }
 
@@ -97,14 +95,11 @@ const DELETE = 2;
 export class ChangeList implements Changes {
   length = 0;
   private revision = 0;
-  private readonly arena: Arena;
   private references = new Float64Array(16);
   private previous = new Float64Array(16);
   private kinds = new Uint8Array(16);
 
-  constructor(arena: Arena) {
-    this.arena = arena;
-  }
+  constructor(private readonly arena: Arena) {}
 
   begin(revision: number): void {
     this.revision = revision;

@@ -51,17 +51,16 @@ export interface LiveMember extends MemberView, Pick<EndpointObservation, "endpo
 }
 
 export class ClusterView {
-  readonly observation: Observation;
-  readonly thresholds: Thresholds;
   readonly members: readonly MemberView[];
   readonly live: readonly LiveMember[];
   readonly voters: readonly MemberView[];
   readonly quorum: number;
   readonly leader: LiveMember | undefined;
 
-  constructor(observation: Observation, thresholds: Thresholds) {
-    this.observation = observation;
-    this.thresholds = thresholds;
+  constructor(
+    readonly observation: Observation,
+    readonly thresholds: Thresholds,
+  ) {
     const byName = (a: MemberView, b: MemberView) => a.name.localeCompare(b.name);
     this.live = observation.endpoints
       .filter(({ before, after }) => after.id !== undefined && before.id === after.id)

@@ -115,16 +115,15 @@ async function write({ raw, options }: Cluster, batch: readonly Change[]): Promi
 
 /** The missing keys of a plan, and what has happened to them since. */
 class Creations {
-  private readonly cluster: Cluster;
-  private readonly plan: Plan;
   private readonly byKey = new Map<string, Change>();
   /** The revisions of the writes since the last check. */
   private readonly written = new Map<Change, number>();
   private checkedRevision: number;
 
-  constructor(cluster: Cluster, plan: Plan) {
-    this.cluster = cluster;
-    this.plan = plan;
+  constructor(
+    private readonly cluster: Cluster,
+    private readonly plan: Plan,
+  ) {
     this.checkedRevision = plan.revision;
     for (const change of plan.changes)
       if (change.state === "pending" && change.modRevision === 0)

@@ -21,7 +21,6 @@ export class IncomingDatabase {
   private static count = 0;
   /** Bytes that were received but not written yet. */
   waitingBytes = 0;
-  private readonly directory: string;
   private readonly name = `tmp-received-${process.pid}-${++IncomingDatabase.count}`;
   private readonly file: Promise<FileHandle>;
   private work: Promise<void> = Promise.resolve();
@@ -32,8 +31,7 @@ export class IncomingDatabase {
   /** Whether `keep` or `drop` was called. */
   private isEnded = false;
 
-  constructor(directory: string) {
-    this.directory = directory;
+  constructor(private readonly directory: string) {
     this.file = open(this.path, "wx", PERMISSIONS);
     this.file.catch(() => {});
   }

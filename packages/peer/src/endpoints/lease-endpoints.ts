@@ -131,17 +131,14 @@ export class LeaseKeysResponse implements Read {
   readonly call = currentActivity();
   readonly linearizable = false;
   arrivedAtMs = 0;
-  private readonly exchange: Exchange;
-  private readonly times: Partial<LeaseTimeToLiveResponse>;
-  private readonly keys: readonly string[];
   private readonly parts: Uint8Array[] = [];
 
   /** `times`: the response without keys. */
-  constructor(exchange: Exchange, times: Partial<LeaseTimeToLiveResponse>, keys: readonly string[]) {
-    this.exchange = exchange;
-    this.times = times;
-    this.keys = keys;
-  }
+  constructor(
+    private readonly exchange: Exchange,
+    private readonly times: Partial<LeaseTimeToLiveResponse>,
+    private readonly keys: readonly string[],
+  ) {}
 
   get gone(): boolean {
     return this.exchange.gone;

@@ -23,8 +23,6 @@ export function receiveSnapshot(exchange: Exchange, parts: PeerHttpParts): void 
 }
 
 class SnapshotReceipt implements BodyListener {
-  private readonly exchange: Exchange;
-  private readonly parts: PeerHttpParts;
   /** Collects the body until the raft message at its start is complete. */
   private readonly head = new InputBuffer();
   private messageBytes: number | undefined;
@@ -34,10 +32,10 @@ class SnapshotReceipt implements BodyListener {
   private bytes = 0;
   private isOver = false;
 
-  constructor(exchange: Exchange, parts: PeerHttpParts) {
-    this.exchange = exchange;
-    this.parts = parts;
-  }
+  constructor(
+    private readonly exchange: Exchange,
+    private readonly parts: PeerHttpParts,
+  ) {}
 
   onData(bytes: Buffer): void {
     if (this.isOver) return;

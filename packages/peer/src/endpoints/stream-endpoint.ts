@@ -48,11 +48,9 @@ export function openStream(
 
 class ResponseStream implements OutgoingStream {
   onClosed: () => void = () => {};
-  private readonly exchange: Exchange;
   private readonly body: Pick<OutgoingStream, "queuedBytes" | "write">;
 
-  constructor(exchange: Exchange) {
-    this.exchange = exchange;
+  constructor(private readonly exchange: Exchange) {
     this.body = exchange.directBody?.() ?? exchange;
     exchange.onDisconnect = () => this.onClosed();
   }

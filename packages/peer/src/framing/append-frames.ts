@@ -113,18 +113,16 @@ const TYPE: Expected = { kind: "type" };
 export class AppendDecoder {
   private readonly input = new InputBuffer();
   private readonly place = new Place();
-  private readonly from: bigint;
-  private readonly to: bigint;
   private expected: Expected = TYPE;
   /** Entries of the frame that is being read. */
   private entries: Entry[] = [];
   private entriesLeft = 0;
 
   /** Frames contain neither sender nor receiver: they are the two ends of the connection. */
-  constructor(from: bigint, to: bigint) {
-    this.from = from;
-    this.to = to;
-  }
+  constructor(
+    private readonly from: bigint,
+    private readonly to: bigint,
+  ) {}
 
   /** Returns the appends that this chunk completes. Throws if the sender breaks the format. */
   push(chunk: Buffer): Message[] {

@@ -10,18 +10,13 @@ import type { PeerCounters } from "./peer-events.ts";
 
 export class Activity {
   private isActive = false;
-  private readonly id: bigint;
-  private readonly counters: PeerCounters;
-  private readonly log: Logger;
 
-  private readonly onChange: (isActive: boolean) => void;
-
-  constructor(id: bigint, counters: PeerCounters, log: Logger, onChange: (isActive: boolean) => void) {
-    this.onChange = onChange;
-    this.id = id;
-    this.counters = counters;
-    this.log = log;
-  }
+  constructor(
+    private readonly id: bigint,
+    private readonly counters: PeerCounters,
+    private readonly log: Logger,
+    private readonly onChange: (isActive: boolean) => void,
+  ) {}
 
   begin(): void {
     if (this.isActive) return;

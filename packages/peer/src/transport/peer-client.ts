@@ -80,15 +80,14 @@ const HANDSHAKE_TIMEOUT_MS = 10_000;
 const TIMED_OUT = new Error("i/o timeout");
 
 export class PeerClient {
-  private readonly connecting: PeerDialOptions;
-  private readonly headers: Headers;
   private pools = new Map<string, ConnectionPool>();
   private closing = new AbortController();
 
   /** `headers` are sent with each request. */
-  constructor(connecting: PeerDialOptions, headers: Headers = {}) {
-    this.connecting = connecting;
-    this.headers = headers;
+  constructor(
+    private readonly connecting: PeerDialOptions,
+    private readonly headers: Headers = {},
+  ) {
     setMaxListeners(0, this.closing.signal);
   }
 

@@ -43,13 +43,10 @@ export interface PipelineParts {
 }
 
 export class Pipeline {
-  private readonly parts: PipelineParts;
   private readonly waiting: Message[] = [];
   private inFlight = 0;
 
-  constructor(parts: PipelineParts) {
-    this.parts = parts;
-  }
+  constructor(private readonly parts: PipelineParts) {}
 
   /** Returns false if too many messages wait; the message is dropped then. */
   send(message: Message): boolean {

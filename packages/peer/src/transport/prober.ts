@@ -21,12 +21,10 @@ export interface ProberParts {
 }
 
 export class Prober {
-  private readonly parts: ProberParts;
   private readonly timer: NodeJS.Timeout;
   private isStopped = false;
 
-  constructor(parts: ProberParts) {
-    this.parts = parts;
+  constructor(private readonly parts: ProberParts) {
     this.timer = setInterval(() => void this.probe(), INTERVAL_MS);
   }
 

@@ -38,7 +38,6 @@ export interface RemotePeerParts {
 export class RemotePeer {
   readonly id: bigint;
   readonly activity: Activity;
-  private readonly parts: RemotePeerParts;
   readonly urls: FailoverUrls;
   private readonly log: Logger;
   private readonly ids: LogFields;
@@ -50,10 +49,9 @@ export class RemotePeer {
   /** The URLs that have refused since a stream last opened. Undefined once that is reported. */
   private refusing: Set<string> | undefined;
 
-  constructor(parts: RemotePeerParts) {
+  constructor(private readonly parts: RemotePeerParts) {
     const { id, local, counters, client } = parts;
     this.id = id;
-    this.parts = parts;
     this.log = local.log;
     const remote = { "remote-peer-id": hexId(id) };
     this.ids = { "local-member-id": hexId(local.id), ...remote };

@@ -41,7 +41,6 @@ export interface StreamReaderParts {
 
 export class StreamReader {
   isOpen = false;
-  private readonly parts: StreamReaderParts;
   private readonly log: Logger;
   private request: ClientRequest | undefined;
   private timer: NodeJS.Timeout | undefined;
@@ -54,8 +53,7 @@ export class StreamReader {
   private hasOpened = false;
   private stopped = false;
 
-  constructor(parts: StreamReaderParts) {
-    this.parts = parts;
+  constructor(private readonly parts: StreamReaderParts) {
     this.log = parts.local.log;
     this.log.info(HERE, "started stream reader with remote peer", this.place);
     this.dial();

@@ -27,17 +27,14 @@ export interface OutgoingStream {
 export class StreamWriter {
   private stream: OutgoingStream | undefined;
   private encoder: FrameEncoder | undefined;
-  private readonly kind: StreamKind;
-  private readonly peerId: bigint;
-  private readonly local: LocalMember;
-  private readonly counters: PeerCounters;
   private readonly log: Logger;
 
-  constructor(kind: StreamKind, peerId: bigint, local: LocalMember, counters: PeerCounters) {
-    this.kind = kind;
-    this.peerId = peerId;
-    this.local = local;
-    this.counters = counters;
+  constructor(
+    private readonly kind: StreamKind,
+    private readonly peerId: bigint,
+    private readonly local: LocalMember,
+    private readonly counters: PeerCounters,
+  ) {
     this.log = local.log;
     this.log.info(HERE, "started stream writer with remote peer", this.ids);
   }

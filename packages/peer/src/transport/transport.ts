@@ -25,13 +25,11 @@ export interface TransportParts {
 }
 
 export class Transport {
-  private readonly parts: TransportParts;
   private readonly client: PeerClient;
   private readonly peers = new Map<bigint, RemotePeer>();
   private readonly heartbeat: NodeJS.Timeout;
 
-  constructor(parts: TransportParts) {
-    this.parts = parts;
+  constructor(private readonly parts: TransportParts) {
     this.client = parts.client.withHeaders(identityHeaders(parts.local));
     this.heartbeat = setInterval(() => {
       for (const peer of this.peers.values()) peer.sendHeartbeat();

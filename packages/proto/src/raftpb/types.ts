@@ -52,17 +52,15 @@ export type ConfChangeTransition = (typeof ConfChangeTransition)[keyof typeof Co
  * it cannot be confused with a new leader's entry at the same index.
  */
 export class Entry {
-  type: EntryType;
-  term: number;
-  index: number;
-  data: Uint8Array | undefined;
   decoded: unknown;
 
-  constructor(type: EntryType, term: number, index: number, data: Uint8Array | undefined, decoded?: unknown) {
-    this.type = type;
-    this.term = term;
-    this.index = index;
-    this.data = data;
+  constructor(
+    public type: EntryType,
+    public term: number,
+    public index: number,
+    public data: Uint8Array | undefined,
+    decoded?: unknown,
+  ) {
     this.decoded = decoded;
   }
 }

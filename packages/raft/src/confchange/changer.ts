@@ -46,14 +46,11 @@ function leavesJoint(change: ConfChangeV2): boolean {
 }
 
 export class Changer {
-  private readonly tracker: ProgressTracker;
-  private readonly lastIndex: number;
-
   /** `lastIndex` is the leader's: replication to a new member starts its search there. */
-  constructor(tracker: ProgressTracker, lastIndex: number) {
-    this.tracker = tracker;
-    this.lastIndex = lastIndex;
-  }
+  constructor(
+    private readonly tracker: ProgressTracker,
+    private readonly lastIndex: number,
+  ) {}
 
   /**
    * Applies a simple change, enters a joint one or leaves it, by the transition and the number of

@@ -66,7 +66,6 @@ export class Raft {
   readonly id: bigint;
   /** The id as log lines show it. */
   readonly name: string;
-  readonly config: CheckedConfig;
   readonly log: RaftLog;
   readonly logger: Logger;
   private readonly random: Random;
@@ -102,8 +101,7 @@ export class Raft {
   messages: Message[] = [];
   messagesAfterAppend: Message[] = [];
 
-  constructor(config: CheckedConfig) {
-    this.config = config;
+  constructor(readonly config: CheckedConfig) {
     this.id = config.id;
     this.name = config.id.toString(16);
     this.logger = config.logger;

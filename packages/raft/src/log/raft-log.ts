@@ -17,20 +17,18 @@ import { type Storage, TERM_COMPACTED, TERM_UNAVAILABLE } from "../storage/stora
 import { TERM_NOT_HERE, Unstable } from "./unstable.ts";
 
 export class RaftLog {
-  readonly storage: Storage;
   readonly unstable: Unstable;
   committed: number;
   applying: number;
   applied: number;
-  readonly applyingBytesMax: number;
   private applyingBytes = 0;
   private applyingPaused = false;
-  private readonly logger: Logger;
 
-  constructor(storage: Storage, logger: Logger, applyingBytesMax: number) {
-    this.storage = storage;
-    this.logger = logger;
-    this.applyingBytesMax = applyingBytesMax;
+  constructor(
+    readonly storage: Storage,
+    private readonly logger: Logger,
+    readonly applyingBytesMax: number,
+  ) {
     this.unstable = new Unstable(storage.lastIndex() + 1, logger);
     const base = storage.firstIndex() - 1;
     this.committed = base;

@@ -22,15 +22,14 @@ export const TERM_NOT_HERE = -3;
 export class Unstable {
   snapshot: Snapshot | undefined = undefined;
   entries: Entry[] = [];
-  offset: number;
   snapshotInProgress = false;
   offsetInProgress: number;
-  private readonly logger: Logger;
 
-  constructor(offset: number, logger: Logger) {
-    this.offset = offset;
+  constructor(
+    public offset: number,
+    private readonly logger: Logger,
+  ) {
     this.offsetInProgress = offset;
-    this.logger = logger;
   }
 
   /** Index of the last entry, or of the snapshot; -1 if there is neither. */

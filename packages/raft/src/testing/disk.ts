@@ -24,11 +24,8 @@ interface Write {
  * includes the receiver.
  */
 class LiveStorage extends MemoryStorage {
-  private readonly machine: () => Snapshot;
-
-  constructor(machine: () => Snapshot) {
+  constructor(private readonly machine: () => Snapshot) {
     super();
-    this.machine = machine;
   }
 
   override snapshot(): Snapshot {

@@ -29,7 +29,6 @@ const READYS_MAX = 1000;
 const NO_BYTES = new Uint8Array(0);
 
 export class Member {
-  readonly id: bigint;
   /** Undefined while crashed. */
   node: RawNode | undefined = undefined;
   appliedIndex = 0;
@@ -41,26 +40,15 @@ export class Member {
   /** Responses to writes that are not synced yet. */
   private unreleased: Message[] = [];
   private seen: Observation = firstObservation(0);
-  private readonly disk: CrashableDisk;
-  private readonly options: MemberOptions;
-  private readonly checker: Checker;
-  private readonly random: Random;
-  private readonly send: (message: Message) => void;
 
   constructor(
-    id: bigint,
-    disk: CrashableDisk,
-    options: MemberOptions,
-    checker: Checker,
-    random: Random,
-    send: (message: Message) => void,
+    readonly id: bigint,
+    private readonly disk: CrashableDisk,
+    private readonly options: MemberOptions,
+    private readonly checker: Checker,
+    private readonly random: Random,
+    private readonly send: (message: Message) => void,
   ) {
-    this.id = id;
-    this.disk = disk;
-    this.options = options;
-    this.checker = checker;
-    this.random = random;
-    this.send = send;
     this.confState = disk.storage.initialState().confState;
     this.start();
   }

@@ -116,7 +116,6 @@ export function violationOf(schedule: Schedule): Violation | undefined {
 
 class ScheduleRun {
   readonly checker = new Checker();
-  private readonly schedule: Schedule;
   private readonly random: SeededRandom;
   private readonly members: Member[] = [];
   private inFlight: Message[] = [];
@@ -124,8 +123,7 @@ class ScheduleRun {
   private readonly cut = new Set<bigint>();
   private counter = 0;
 
-  constructor(schedule: Schedule) {
-    this.schedule = schedule;
+  constructor(private readonly schedule: Schedule) {
     this.random = new SeededRandom(schedule.seed);
     const voters = Array.from({ length: schedule.voters }, (_, i) => BigInt(i + 1));
     const options = memberOptions(schedule);

@@ -25,17 +25,15 @@ export interface Tally {
 }
 
 export class ProgressTracker {
-  readonly inflightMessagesMax: number;
-  readonly inflightBytesMax: number;
   config: Configuration = EMPTY_CONFIGURATION;
   ordered: readonly Progress[] = [];
   private progress: ProgressMap = new Map();
   private readonly votes = new Map<bigint, boolean>();
 
-  constructor(inflightMessagesMax: number, inflightBytesMax: number) {
-    this.inflightMessagesMax = inflightMessagesMax;
-    this.inflightBytesMax = inflightBytesMax;
-  }
+  constructor(
+    readonly inflightMessagesMax: number,
+    readonly inflightBytesMax: number,
+  ) {}
 
   switchTo(config: Configuration, progress: ProgressMap): void {
     this.config = config;

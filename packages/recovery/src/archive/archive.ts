@@ -64,15 +64,12 @@ interface Head {
 
 /** Without an authentic `head`, nobody can tell an empty backup from a missing mount. */
 export class UnmarkedError extends StorageError {
-  readonly isMissing: boolean;
-
-  constructor(isMissing: boolean) {
+  constructor(readonly isMissing: boolean) {
     super(
       isMissing
         ? `the location has no file "${HEAD}": it is not mounted, or not initialized`
         : `the file "${HEAD}" is not authentic: the secret (--secret-file, or --backup-secret-file of a member) is missing or wrong, or the file is damaged`,
     );
-    this.isMissing = isMissing;
   }
 }
 

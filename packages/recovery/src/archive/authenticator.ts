@@ -16,14 +16,11 @@ const CONTENT_TAG_BYTES = 32;
 const NAME_TAG_CHARACTERS = 32;
 
 export class Authenticator {
-  private readonly secret: string;
-  private readonly acceptsAll: boolean;
-
   /** With `acceptsAll`, an operator who has lost the secret can still read the files. */
-  constructor(secret: string, acceptsAll: boolean) {
-    this.secret = secret;
-    this.acceptsAll = acceptsAll;
-  }
+  constructor(
+    private readonly secret: string,
+    private readonly acceptsAll: boolean,
+  ) {}
 
   nameTag(path: string): string {
     return this.hmac(`name\0${path}`).digest("hex").slice(0, NAME_TAG_CHARACTERS);

@@ -21,13 +21,10 @@ const ABANDONED_MS = 3_600_000;
 const READ_FLAGS = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 
 export class DirectoryStore implements ObjectStore {
-  private readonly root: string;
   private isNew = false;
 
   /** `root` is absolute. */
-  constructor(root: string) {
-    this.root = root;
-  }
+  constructor(private readonly root: string) {}
 
   async create(): Promise<void> {
     // A missing parent may be a share that is not mounted.

@@ -86,14 +86,11 @@ export interface ReplaySettings {
 }
 
 export class Repair {
-  readonly disk: Disk;
-  readonly directory: DataDirectory;
   readonly log: FoundLog;
   /** The file that holds the source. A dry run can put it outside of the data directory. */
   sourcePath: string;
   /** The last index of this log that the backup has: 0 without a backup, undefined if unknown. */
   archivedIndex: number | undefined = 0;
-  private readonly wal: LockedWal;
   private readonly walOptions: WalOptions;
   private readonly lock: DiskFile | undefined;
   private readonly found: Omit<MemberEvidence, "archivedIndex">;
@@ -128,15 +125,12 @@ export class Repair {
   }
 
   private constructor(
-    disk: Disk,
-    directory: DataDirectory,
-    wal: LockedWal,
+    readonly disk: Disk,
+    readonly directory: DataDirectory,
+    private readonly wal: LockedWal,
     options: WalOptions,
     lock?: DiskFile,
   ) {
-    this.disk = disk;
-    this.directory = directory;
-    this.wal = wal;
     this.walOptions = options;
     this.lock = lock;
     this.sourcePath = `${directory.snap}/${SOURCE_NAME}`;

@@ -75,11 +75,9 @@ export interface EmptyStartParts {
 }
 
 export class EmptyStart {
-  private readonly parts: EmptyStartParts;
   private readonly staged: DataDirectory;
 
-  constructor(parts: EmptyStartParts) {
-    this.parts = parts;
+  constructor(private readonly parts: EmptyStartParts) {
     const { root, member, wal } = parts.directory;
     const stagedRoot = `${root}/restore.tmp`;
     const stagedWal = wal.startsWith(`${member}/`)

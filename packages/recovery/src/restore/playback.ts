@@ -42,11 +42,6 @@ export class Playback {
   /** The entry that is being applied, and its approximate time. */
   entry: Entry | undefined;
   timeMs: number;
-  private readonly archive: Archive;
-  private readonly catalog: Begun;
-  private readonly snapshot: ArchiveFile;
-  private readonly target: Target;
-  private readonly hooks: ReplayHooks;
   /** The segments that reach the snapshot or beyond, by their first index. */
   private readonly segments: ArchiveFile[];
   /** The same, the snapshot and the head, by their last index. */
@@ -55,12 +50,13 @@ export class Playback {
   private readonly bytesNeeded: number;
   private bytesRead = 0;
 
-  constructor(archive: Archive, catalog: Begun, snapshot: ArchiveFile, target: Target, hooks: ReplayHooks) {
-    this.archive = archive;
-    this.catalog = catalog;
-    this.snapshot = snapshot;
-    this.target = target;
-    this.hooks = hooks;
+  constructor(
+    private readonly archive: Archive,
+    private readonly catalog: Begun,
+    private readonly snapshot: ArchiveFile,
+    private readonly target: Target,
+    private readonly hooks: ReplayHooks,
+  ) {
     this.timeMs = snapshot.timeMs;
     this.points = [snapshot, ...catalog.segments, catalog.head]
       .filter(({ last }) => last >= snapshot.last)

@@ -16,7 +16,6 @@ const OVERHEAD_BYTES = 512;
 
 export class Backlog {
   private readonly batches: Batch[] = [];
-  private readonly bytesMax: number;
   private bytes = 0;
   private archivedIndex = 0;
   /** Bytes of the batches that are not archived. */
@@ -24,9 +23,7 @@ export class Backlog {
   /** The time of the oldest batch that is not archived, even if it is lost. 0 if there is none. */
   pendingSinceMs = 0;
 
-  constructor(bytesMax: number) {
-    this.bytesMax = bytesMax;
-  }
+  constructor(private readonly bytesMax: number) {}
 
   get lastIndex(): number {
     return this.batches.at(-1)?.last ?? 0;

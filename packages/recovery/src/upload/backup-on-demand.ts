@@ -31,8 +31,6 @@ const STOP_TIMEOUT_MS = 5000;
 const RESTART_DELAY_MS = 10_000;
 
 export class Backup {
-  private readonly settings: BackupSettings;
-  private readonly log: Logger;
   private worker: Worker | undefined;
   private source: MemberSource | undefined;
   private status: BackupStatus = { ...new BackupStatus(), exposedSinceMs: Date.now() };
@@ -43,10 +41,10 @@ export class Backup {
   private restart: NodeJS.Timeout | undefined;
   private onStopped = () => {};
 
-  private constructor(settings: BackupSettings, log: Logger) {
-    this.settings = settings;
-    this.log = log;
-  }
+  private constructor(
+    private readonly settings: BackupSettings,
+    private readonly log: Logger,
+  ) {}
 
   /** Rejects if the URL or a key is invalid, but not if the storage is unavailable. */
   static async create(settings: BackupSettings, log: Logger): Promise<Backup> {

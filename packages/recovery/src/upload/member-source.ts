@@ -26,10 +26,7 @@ interface OpenSnapshot {
 export type CompareHashes = () => Promise<Pick<DataEvidence, "hash" | "otherHashes">>;
 
 export class MemberSource implements Source {
-  private readonly handle: MemberHandle;
   private readonly member: MemberView;
-  private readonly compareHashes: CompareHashes;
-  private readonly onBatch: (batch: AppliedBatch) => void;
   private readonly nowMs: () => number;
   private buffer = Buffer.allocUnsafeSlow(BATCH_BYTES);
   private length = 0;
@@ -38,16 +35,13 @@ export class MemberSource implements Source {
   private snapshot: OpenSnapshot | undefined;
 
   constructor(
-    handle: MemberHandle,
-    compareHashes: CompareHashes,
-    onBatch: (batch: AppliedBatch) => void,
+    private readonly handle: MemberHandle,
+    private readonly compareHashes: CompareHashes,
+    private readonly onBatch: (batch: AppliedBatch) => void,
     nowMs = Date.now,
   ) {
     this.nowMs = nowMs;
-    this.handle = handle;
-    this.compareHashes = compareHashes;
     this.member = handle.view;
-    this.onBatch = onBatch;
     this.member.observeApplied((entry) => this.add(withoutToken(entry)));
   }
 

@@ -60,10 +60,6 @@ export interface UploaderHost {
 }
 
 export class Uploader {
-  private readonly archive: Archive;
-  private readonly source: Source;
-  private readonly settings: BackupSettings;
-  private readonly host: UploaderHost;
   private readonly backlog: Backlog;
   private readonly counters = new BackupStatus();
   /** The timeline of this member's history, and the last of its heads that the member's log has. */
@@ -88,11 +84,12 @@ export class Uploader {
   private reportedGap = "";
   private failedInspections = 0;
 
-  constructor(archive: Archive, source: Source, settings: BackupSettings, host: UploaderHost) {
-    this.archive = archive;
-    this.source = source;
-    this.settings = settings;
-    this.host = host;
+  constructor(
+    private readonly archive: Archive,
+    private readonly source: Source,
+    private readonly settings: BackupSettings,
+    private readonly host: UploaderHost,
+  ) {
     this.backlog = new Backlog(settings.backlogBytesMax);
     this.pollAfter = this.uploadAfter = this.inspectAfter = this.warnAfter = this.deadline(0);
   }

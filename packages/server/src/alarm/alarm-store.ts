@@ -25,11 +25,8 @@ export class AlarmStore {
   private readonly alarms = new Map<number, Map<bigint, AlarmRecord>>();
   /** All alarms that were raised since the start, also those cleared since. For metrics. */
   private readonly seen = new Map<string, AlarmRecord>();
-  private readonly backend: Backend;
 
-  constructor(backend: Backend) {
-    this.backend = backend;
-  }
+  constructor(private readonly backend: Backend) {}
 
   /** Loads a key of the bucket at start. */
   restore(key: Uint8Array): void {

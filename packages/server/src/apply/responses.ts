@@ -8,15 +8,11 @@ import { createResponseHeader, type ResponseHeader } from "@etcd-ts/proto";
 
 /** Makes the response headers of all responses that the store does not write itself. */
 export class Headers {
-  private readonly clusterId: bigint;
-  private readonly memberId: bigint;
-  private readonly store: KeyValueStore;
-
-  constructor(clusterId: bigint, memberId: bigint, store: KeyValueStore) {
-    this.clusterId = clusterId;
-    this.memberId = memberId;
-    this.store = store;
-  }
+  constructor(
+    private readonly clusterId: bigint,
+    private readonly memberId: bigint,
+    private readonly store: KeyValueStore,
+  ) {}
 
   /** A header with the store's current revision. */
   current(): ResponseHeader {
@@ -58,11 +54,8 @@ export class Responses {
 
 class ReusablePutResponse implements EncodedMessage {
   revision = 0;
-  private readonly store: KeyValueStore;
 
-  constructor(store: KeyValueStore) {
-    this.store = store;
-  }
+  constructor(private readonly store: KeyValueStore) {}
 
   get size(): number {
     return this.store.putResponseSize(this.revision);
@@ -74,11 +67,7 @@ class ReusablePutResponse implements EncodedMessage {
 }
 
 class HeaderOnlyResponse implements EncodedMessage {
-  private readonly store: KeyValueStore;
-
-  constructor(store: KeyValueStore) {
-    this.store = store;
-  }
+  constructor(private readonly store: KeyValueStore) {}
 
   get size(): number {
     return this.store.headerSize(this.store.currentRevision);

@@ -30,14 +30,11 @@ interface AuditedRequest {
 }
 
 export class AuditTrail implements CallTracer {
-  private readonly write: (line: string) => void;
-  private readonly timeText: () => string;
-
   /** `timeText` returns the current time. */
-  constructor(write: (line: string) => void, timeText: () => string) {
-    this.write = write;
-    this.timeText = timeText;
-  }
+  constructor(
+    private readonly write: (line: string) => void,
+    private readonly timeText: () => string,
+  ) {}
 
   begin(call: TracedCall): CallSpan {
     return { end: (code) => this.onEnd(call, code) };

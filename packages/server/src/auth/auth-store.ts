@@ -108,16 +108,13 @@ export class AuthStore {
   private readonly merged = new Map<string, RangePermissions>();
   private isOn = false;
   private revisionNow = 0;
-  private readonly backend: Backend;
-  private readonly listener: AuthListener;
-  private readonly tieOrder: () => TieOrder;
 
   /** `tieOrder` affects apply, so it must depend on replicated state only. */
-  constructor(backend: Backend, listener: AuthListener, tieOrder: () => TieOrder = () => "end") {
-    this.tieOrder = tieOrder;
-    this.backend = backend;
-    this.listener = listener;
-  }
+  constructor(
+    private readonly backend: Backend,
+    private readonly listener: AuthListener,
+    private readonly tieOrder: () => TieOrder = () => "end",
+  ) {}
 
   // ---- start ------------------------------------------------------------------------------------
 

@@ -38,20 +38,19 @@ export type TieOrder = "end" | "insertion";
 export const SLICE_RANGES = 1000;
 
 export class KeyRangeSet {
-  private readonly granted: readonly KeyRange[];
   private readonly merged: KeyRange[] = [];
   /** The rest of the work on `merged`. */
   private merging: Generator<void> | undefined;
   /** The result of the last search. The keys of a lease are checked in order. */
   private lastCount = 0;
-  private readonly tieOrder: () => TieOrder;
   private readonly trees: { [order in TieOrder]?: TreeNode | undefined } = {};
 
   /** `granted` is in the order of the user's roles, and of the permissions in each. */
-  constructor(granted: readonly KeyRange[], tieOrder: () => TieOrder = () => "end") {
-    this.granted = granted;
+  constructor(
+    private readonly granted: readonly KeyRange[],
+    private readonly tieOrder: () => TieOrder = () => "end",
+  ) {
     this.merging = merge(granted, this.merged);
-    this.tieOrder = tieOrder;
   }
 
   /** Does in slices what the first checks would do at once. No result depends on it. */

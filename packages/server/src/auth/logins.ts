@@ -60,9 +60,7 @@ export const SIGNED_TOKENS_REMEMBERED = 10_000;
 export const TOKEN_BYTES = 16 * 1024;
 
 export class Logins implements AuthListener {
-  private kind: TokenKind;
   private readonly simple: SimpleTokens;
-  private readonly ports: LoginPorts;
   private waiters: Waiter[] = [];
   /** The lowest index that a caller waits for. Infinity if there is none. */
   private nextAwaited = Number.POSITIVE_INFINITY;
@@ -71,10 +69,11 @@ export class Logins implements AuthListener {
   /** The holders of tokens that failed verification. A call presents its token many times. */
   private rejected = new WeakSet<object>();
 
-  constructor(kind: TokenKind, ports: LoginPorts) {
-    this.kind = kind;
+  constructor(
+    private kind: TokenKind,
+    private readonly ports: LoginPorts,
+  ) {
     this.simple = new SimpleTokens(kind.kind === "simple" ? kind.ttlSeconds : DEFAULT_TTL_SECONDS);
-    this.ports = ports;
   }
 
   get takesCertificates(): boolean {

@@ -58,7 +58,6 @@ interface Task {
 }
 
 export class Passwords {
-  private readonly work: PasswordWork;
   /** Each user has a nonempty queue, divided by host. The first user is served next. */
   private readonly queues = new Map<string, FairQueue<string, Task>>();
   /** Maps a user to a digest of the stored hash and the password that matched it in this burst. */
@@ -68,9 +67,7 @@ export class Passwords {
   private inFlight = 0;
   private arrivalsUntilSweep = 0;
 
-  constructor(work: PasswordWork) {
-    this.work = work;
-  }
+  constructor(private readonly work: PasswordWork) {}
 
   check(user: string, password: string, storedHash: string, caller: PasswordCaller<boolean>): void {
     const { onResponse } = caller;

@@ -55,21 +55,17 @@ export function internalRouter(member: ServedMember): Router {
 }
 
 export class LocalClient {
-  private readonly member: ServedMember;
-  private readonly router: Router;
   private readonly origin: CallOrigin;
   private readonly outer: Pick<Call, "caller">;
   private readonly needsLogin: boolean;
 
   constructor(
-    member: ServedMember,
-    router: Router,
+    private readonly member: ServedMember,
+    private readonly router: Router,
     outer: Pick<Call, "metadata" | "peer" | "caller" | "hold">,
   ) {
     const { metadata, peer } = outer;
     const fields = CREDENTIALS.flatMap((name) => (metadata.has(name) ? [name, metadata.get(name)!] : []));
-    this.member = member;
-    this.router = router;
     this.outer = outer;
     this.needsLogin = member.auth.enabled;
     this.origin = {

@@ -34,17 +34,15 @@ export interface Turns {
 }
 
 export class Running<T> {
-  private readonly procedure: Procedure<T>;
-  private readonly turns: Turns;
-  private readonly onEnd: (outcome: Outcome<T>) => void;
   private giveUp: () => void = nothing;
   private ended = false;
 
   /** Runs the procedure up to its first wait. */
-  constructor(procedure: Procedure<T>, turns: Turns, onEnd: (outcome: Outcome<T>) => void) {
-    this.procedure = procedure;
-    this.turns = turns;
-    this.onEnd = onEnd;
+  constructor(
+    private readonly procedure: Procedure<T>,
+    private readonly turns: Turns,
+    private readonly onEnd: (outcome: Outcome<T>) => void,
+  ) {
     this.advance(() => procedure.next());
   }
 

@@ -30,31 +30,20 @@ interface Waiter {
 export class Compactions {
   /** Whether the removal needs pages that are not in memory. Cleared when some have arrived. */
   waitsForPages = false;
-  private readonly store: KeyValueStore;
-  private readonly persistence: Persistence;
-  private readonly metrics: ServerMetrics;
   /** When the last removal was scheduled, by the metrics' clock. */
   private scheduledAtMs = 0;
   private resumesAtMs = 0;
   private waiters: Waiter[] = [];
-  private readonly pace: CompactionPace;
-  private readonly onFinished: OnCompactionFinished;
   /** When the current removal began. */
   private beganAtMs: number | undefined;
 
   constructor(
-    store: KeyValueStore,
-    persistence: Persistence,
-    metrics: ServerMetrics,
-    pace: CompactionPace,
-    onFinished: OnCompactionFinished,
-  ) {
-    this.store = store;
-    this.metrics = metrics;
-    this.persistence = persistence;
-    this.pace = pace;
-    this.onFinished = onFinished;
-  }
+    private readonly store: KeyValueStore,
+    private readonly persistence: Persistence,
+    private readonly metrics: ServerMetrics,
+    private readonly pace: CompactionPace,
+    private readonly onFinished: OnCompactionFinished,
+  ) {}
 
   /** Called when an entry has scheduled a removal. */
   onScheduled(): void {

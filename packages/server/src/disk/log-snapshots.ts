@@ -22,8 +22,6 @@ const BYTES_MAX_ALONE = 16 * 1024 * 1024;
 export class LogSnapshots {
   /** Index of the last snapshot whose record is in the log or will be written next. */
   index: number;
-  private readonly persistence: Persistence;
-  private readonly entriesMax: number;
   private readonly bytesMax: number;
   /** A snapshot at or after this index is due as soon as possible, since others wait for it. */
   private readonly indexMin: number;
@@ -36,15 +34,13 @@ export class LogSnapshots {
 
   /** `entriesMax`: `--snapshot-count`. `bytesMax`: the most that a start should have to read. */
   constructor(
-    persistence: Persistence,
-    entriesMax: number,
+    private readonly persistence: Persistence,
+    private readonly entriesMax: number,
     index: number,
     indexMin: number,
     bytesMax = LOG_BYTES_RETAINED,
   ) {
     this.bytesMax = bytesMax;
-    this.persistence = persistence;
-    this.entriesMax = entriesMax;
     this.index = index;
     this.indexMin = indexMin;
   }

@@ -12,14 +12,13 @@ const GROWTH = 2;
 export class SlicePace {
   /** How many units of work the next slice may do. */
   size: number;
-  private readonly sizeMin: number;
-  private readonly sizeMax: number;
 
   /** Starts with the smallest size, because code is slow until it has been compiled. */
-  constructor(sizeMin: number, sizeMax: number) {
+  constructor(
+    private readonly sizeMin: number,
+    private readonly sizeMax: number,
+  ) {
     this.size = sizeMin;
-    this.sizeMin = sizeMin;
-    this.sizeMax = sizeMax;
   }
 
   /**

@@ -88,7 +88,6 @@ export interface StorageJobsContext {
 }
 
 export class StorageJobs {
-  private readonly context: StorageJobsContext;
   private lastJob = 0;
   private hashing: Hashing | undefined;
   /** Callers that wait for the next hash. */
@@ -99,9 +98,7 @@ export class StorageJobs {
   /** Callers that wait for the next run. */
   private defragmentsNext: OnDefragmented[] = [];
 
-  constructor(context: StorageJobsContext) {
-    this.context = context;
-  }
+  constructor(private readonly context: StorageJobsContext) {}
 
   /**
    * Computes the hash of everything that is applied now, or later. Concurrent callers share the
@@ -202,10 +199,6 @@ export class StorageJobs {
 }
 
 class Snapshot implements SnapshotJob {
-  private readonly job: number;
-  private readonly context: StorageJobsContext;
-  private readonly consumer: SnapshotConsumer;
-  private readonly forget: () => void;
   private pinned: PinnedRoot | undefined;
   private ended = false;
   private bytes = 0;
@@ -215,12 +208,12 @@ class Snapshot implements SnapshotJob {
   /** Whether the snapshot is open and no read is in flight. */
   private isReadable = false;
 
-  constructor(job: number, context: StorageJobsContext, consumer: SnapshotConsumer, forget: () => void) {
-    this.job = job;
-    this.context = context;
-    this.consumer = consumer;
-    this.forget = forget;
-  }
+  constructor(
+    private readonly job: number,
+    private readonly context: StorageJobsContext,
+    private readonly consumer: SnapshotConsumer,
+    private readonly forget: () => void,
+  ) {}
 
   /** Called when everything that the snapshot must contain is committed. */
   open(): void {

@@ -18,19 +18,18 @@ const OLDEST_STORAGE_VERSION = "3.5.0";
 export class StorageLayout {
   /** The version is like `3.7.0`, or empty if the database does not show its release. */
   version: string;
-  private readonly backend: Backend;
-  private readonly snapshots: LogSnapshots;
-  private readonly memberLogger: MemberLogger;
   /** The version to change to, and the index that a snapshot must reach first. */
   private lowering: { readonly clusterVersion: string; readonly index: number } | undefined;
   /** The append with the record of that snapshot, or a later append. */
   private append: number | undefined;
 
-  constructor(version: string, backend: Backend, snapshots: LogSnapshots, memberLogger: MemberLogger) {
+  constructor(
+    version: string,
+    private readonly backend: Backend,
+    private readonly snapshots: LogSnapshots,
+    private readonly memberLogger: MemberLogger,
+  ) {
     this.version = version;
-    this.backend = backend;
-    this.snapshots = snapshots;
-    this.memberLogger = memberLogger;
   }
 
   /** `index`: that of the entry that decided the version, or of a later one. */

@@ -38,9 +38,7 @@ export interface MemberHostOptions {
 }
 
 export class MemberHost implements WalListener {
-  private readonly loop: TurnLoop;
   private readonly member: Member;
-  private readonly options: MemberHostOptions;
   private ports!: HostPorts;
   private readonly appends = new AppendQueue();
   private commitInFlight = false;
@@ -59,10 +57,11 @@ export class MemberHost implements WalListener {
   /** Callers that wait until everything that is applied is durable in the database. */
   private drainWaiters: (() => void)[] = [];
 
-  constructor(loop: TurnLoop, options: MemberHostOptions) {
-    this.loop = loop;
+  constructor(
+    private readonly loop: TurnLoop,
+    private readonly options: MemberHostOptions,
+  ) {
     this.member = loop.member;
-    this.options = options;
   }
 
   /** False as soon as the stop begins. */

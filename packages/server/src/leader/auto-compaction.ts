@@ -147,12 +147,10 @@ class RevisionSchedule implements Schedule {
   readonly name = "revision";
   readonly fields: Readonly<Record<string, number>>;
   readonly retryMs = REVISION_INTERVAL_MS;
-  private readonly retention: number;
   private nextCheckMs: number | undefined;
   private last = 0;
 
-  constructor(retention: number) {
-    this.retention = retention;
+  constructor(private readonly retention: number) {
     this.fields = { "revision-compaction-retention": retention };
   }
 

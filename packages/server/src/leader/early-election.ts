@@ -39,7 +39,6 @@ export class EarlyElection {
   private slotAtMs = Number.POSITIVE_INFINITY;
   /** The slots of the members before this one take this long. */
   private delayMs = 0;
-  private readonly context: EarlyElectionContext;
   /** A slot lets a pre-vote arrive, since a heartbeat interval is about one round trip. */
   private readonly slotMs: number;
   /** The slot belongs to this term. */
@@ -49,8 +48,7 @@ export class EarlyElection {
   /** Holds each voter's last pre-vote request that arrived while this member had a leader. */
   private readonly ignored = new Map<bigint, { readonly request: Message; readonly atMs: number }>();
 
-  constructor(context: EarlyElectionContext) {
-    this.context = context;
+  constructor(private readonly context: EarlyElectionContext) {
     this.slotMs = context.options.heartbeatMs / 2;
   }
 

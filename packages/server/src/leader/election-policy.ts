@@ -26,14 +26,12 @@ type ElectionContext = EarlyElectionContext &
   };
 
 export class ElectionPolicy {
-  private readonly context: ElectionContext;
   private readonly early: EarlyElection;
   private readonly initial: InitialElection;
   /** The election timer may be advanced for this much longer. */
   private advanceLeftMs: number;
 
-  constructor(context: ElectionContext) {
-    this.context = context;
+  constructor(private readonly context: ElectionContext) {
     this.early = new EarlyElection(context);
     this.initial = new InitialElection(context);
     this.advanceLeftMs = context.options.initialElectionTickAdvance === false ? 0 : TICK_ADVANCE_MS;

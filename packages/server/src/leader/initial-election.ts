@@ -29,14 +29,12 @@ export interface InitialElectionContext {
 }
 
 export class InitialElection {
-  private readonly context: InitialElectionContext;
   private readonly startTerm: number;
   /** The voters that have not granted the request. Undefined before the poll. */
   private awaited: Set<bigint> | undefined;
   private hasYielded = false;
 
-  constructor(context: InitialElectionContext) {
-    this.context = context;
+  constructor(private readonly context: InitialElectionContext) {
     this.startTerm = context.raft.term;
   }
 

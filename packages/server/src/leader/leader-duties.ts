@@ -43,15 +43,14 @@ export interface DutiesOptions {
 }
 
 export class LeaderDuties {
-  private readonly context: DutiesContext;
-  private readonly options: DutiesOptions;
   private readonly leases: LeaseKeeper;
   private readonly versions: VersionMonitor;
   private readonly autoCompaction: AutoCompaction;
 
-  constructor(context: DutiesContext, options: DutiesOptions) {
-    this.context = context;
-    this.options = options;
+  constructor(
+    private readonly context: DutiesContext,
+    private readonly options: DutiesOptions,
+  ) {
     const { id, peerCalls, metrics, memberLogger } = context;
     const lessorOwner = {
       get lessor() {

@@ -41,8 +41,6 @@ interface PendingTask {
 }
 
 export class LeaderForwarder {
-  private readonly context: ForwarderContext;
-  private readonly timeoutMs: number;
   /** Tasks that are neither done nor sent to the leader. */
   private waiting: PendingTask[] = [];
   /** Requests that await a response from `forwardedTo`. */
@@ -52,10 +50,10 @@ export class LeaderForwarder {
   private ended: Status | undefined;
 
   /** `timeoutMs`: the longest time that a task may take. */
-  constructor(context: ForwarderContext, timeoutMs: number) {
-    this.context = context;
-    this.timeoutMs = timeoutMs;
-  }
+  constructor(
+    private readonly context: ForwarderContext,
+    private readonly timeoutMs: number,
+  ) {}
 
   send(task: LeaderTask): void {
     if (this.ended !== undefined) return task.fail(this.ended);

@@ -8,13 +8,10 @@ const CHECKS_WITHOUT_LEADER_MAX = 3;
 
 export class LeaderMonitor {
   private readonly endings = new Set<() => void>();
-  private readonly electionMs: number;
   private nextCheckMs = 0;
   private checksWithoutLeader = 0;
 
-  constructor(electionMs: number) {
-    this.electionMs = electionMs;
-  }
+  constructor(private readonly electionMs: number) {}
 
   /** `end` is called once when the leader is lost. The returned function removes it. */
   add(end: () => void): () => void {

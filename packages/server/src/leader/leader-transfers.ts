@@ -12,12 +12,9 @@ export interface LeaderTransfer {
 }
 
 export class LeaderTransfers {
-  private readonly timeoutMs: number;
   private inFlight: LeaderTransfer[] = [];
 
-  constructor(timeoutMs: number) {
-    this.timeoutMs = timeoutMs;
-  }
+  constructor(private readonly timeoutMs: number) {}
 
   add(transfer: LeaderTransfer): void {
     this.inFlight.push(transfer);

@@ -14,9 +14,6 @@ const CHECKPOINT_LEASES_MAX = 1000;
 const CHECKPOINT_PAUSE_MS = 20;
 
 export class LeaseKeeper {
-  private readonly state: { readonly lessor: Lessor };
-  private readonly propose: (proposal: Proposal) => void;
-  private readonly onExpired: () => void;
   private readonly pace = new RevocationPace();
   /** Time of the last turn. */
   private nowMs = 0;
@@ -25,14 +22,10 @@ export class LeaseKeeper {
 
   /** `onExpired` is called for each revoked lease. */
   constructor(
-    state: { readonly lessor: Lessor },
-    propose: (proposal: Proposal) => void,
-    onExpired: () => void,
-  ) {
-    this.state = state;
-    this.propose = propose;
-    this.onExpired = onExpired;
-  }
+    private readonly state: { readonly lessor: Lessor },
+    private readonly propose: (proposal: Proposal) => void,
+    private readonly onExpired: () => void,
+  ) {}
 
   /** Called each turn while this member leads and has applied all entries of earlier terms. */
   onTurn(nowMs: number): void {

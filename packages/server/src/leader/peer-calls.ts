@@ -40,13 +40,10 @@ export interface LeaseTimes {
 }
 
 export class PeerCalls {
-  private readonly send: (call: PeerCall) => void;
   private readonly waiting = new Map<number, (response: PeerResponse) => void>();
   private lastJob = 0;
 
-  constructor(send: (call: PeerCall) => void) {
-    this.send = send;
-  }
+  constructor(private readonly send: (call: PeerCall) => void) {}
 
   /** `then` is called once. The host completes every call, if only with `unavailable`. */
   callPeer(to: bigint, request: PeerRequest, then: (response: PeerResponse) => void): void {

@@ -94,12 +94,11 @@ export class Lessor {
   /** The rest of the promotion, while some leases have no deadline yet. */
   private promotion: Generator<void> | undefined;
   private readonly removalWaiters = new ClientIdMap<RemovalWaiter[]>();
-  private readonly storage: LeaseStorage;
-  private readonly options: LessorOptions;
 
-  constructor(storage: LeaseStorage, options: LessorOptions) {
-    this.storage = storage;
-    this.options = options;
+  constructor(
+    private readonly storage: LeaseStorage,
+    private readonly options: LessorOptions,
+  ) {
     this.checkpoints = new LeaseCheckpoints(this.leases, options.checkpointIntervalMs);
   }
 

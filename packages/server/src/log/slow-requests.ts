@@ -49,25 +49,17 @@ export class SlowRequests implements SlowCallMonitor {
   readonly limitMs: number;
   readonly applyLimitMs: number;
   readonly isExact: boolean;
-  private readonly logger: Logger;
-  private readonly limits: SlowRequestLimits;
-  private readonly clockMs: () => number;
-  private readonly timeBefore: (ms: number) => string;
 
   /**
    * `clockMs` must be as exact as {@link isExactFor} requires. `timeBefore` formats the time a
    * number of milliseconds ago.
    */
   constructor(
-    logger: Logger,
-    limits: SlowRequestLimits,
-    clockMs: () => number,
-    timeBefore: (ms: number) => string,
+    private readonly logger: Logger,
+    private readonly limits: SlowRequestLimits,
+    private readonly clockMs: () => number,
+    private readonly timeBefore: (ms: number) => string,
   ) {
-    this.logger = logger;
-    this.limits = limits;
-    this.clockMs = clockMs;
-    this.timeBefore = timeBefore;
     this.limitMs = Math.min(limits.applyMs, limits.unaryMs, TRACE_LIMIT_MS);
     this.applyLimitMs = limits.applyMs;
     this.isExact = isExactFor(limits);

@@ -36,11 +36,8 @@ export class Membership {
   cluster: ClusterView = viewOf([]);
   private versionText: string | undefined;
   private downgradeInfo: DowngradeInfo = NO_DOWNGRADE;
-  private readonly backend: Backend;
 
-  constructor(backend: Backend) {
-    this.backend = backend;
-  }
+  constructor(private readonly backend: Backend) {}
 
   /** Loads a record at start. Records of other buckets are ignored. */
   restore(bucket: BucketName, key: Uint8Array, value: Uint8Array): void {

@@ -22,11 +22,8 @@ export class OperationTable {
   private readonly table: (OperationTimes | undefined)[] = new Array(FIELDS_MAX * 2);
   private touched: OperationTimes[] = [];
   private count = 0;
-  private readonly bounds: Float64Array;
 
-  constructor(bounds: Float64Array) {
-    this.bounds = bounds;
-  }
+  constructor(private readonly bounds: Float64Array) {}
 
   /** Counts one more operation of the turn. */
   add(field: number, success: boolean): void {

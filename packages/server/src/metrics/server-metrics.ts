@@ -24,7 +24,6 @@ export interface RequestCounter {
 
 /** The traffic between this member and another one. */
 export class PeerMetrics {
-  readonly id: bigint;
   active = false;
   disconnects = 0;
   sentBytes = 0;
@@ -35,9 +34,7 @@ export class PeerMetrics {
   readonly sentSnapshots = new SnapshotCounts();
   readonly receivedSnapshots = new SnapshotCounts();
 
-  constructor(id: bigint) {
-    this.id = id;
-  }
+  constructor(readonly id: bigint) {}
 
   observeRoundTrip(seconds: number): void {
     this.roundTrip ??= new Histogram(exponentialBounds(0.0001, 2, 16));

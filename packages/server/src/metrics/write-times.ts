@@ -34,11 +34,8 @@ export class WriteTimes {
   private isApplied = false;
   /** When the last step ended. */
   private endedAtMs = 0;
-  private readonly clock: Clock;
 
-  constructor(clock: Clock) {
-    this.clock = clock;
-  }
+  constructor(private readonly clock: Clock) {}
 
   /** Proposals go to raft. The first of them, which has waited longest, arrived at this time. */
   onProposed(arrivedAtMs: number): void {
@@ -132,16 +129,13 @@ export interface FollowerPosition {
  * a time is followed.
  */
 export class FollowerTimes {
-  position: FollowerPosition;
   /** Measures from the leader's append until it learns that the follower has it on its disk. */
   readonly durable = new Histogram(APPLY_SECONDS);
   /** The last entry of the append that is followed. 0 if there is none. */
   private index = 0;
   private appendedAtMs = 0;
 
-  constructor(position: FollowerPosition) {
-    this.position = position;
-  }
+  constructor(public position: FollowerPosition) {}
 
   onAppended(index: number, nowMs: number): void {
     if (this.index > 0) return;

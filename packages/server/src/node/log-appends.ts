@@ -28,9 +28,6 @@ export class LogAppends {
   durable = 0;
   /** Ticks with a pending append since the last completed sync. */
   ticksWithoutProgress = 0;
-  private readonly raft: RawNode["raft"];
-  private readonly sink: AppendSink;
-  private readonly onDurable: (message: Message) => void;
   private readonly appending: PendingAppend[] = [];
   /** The last hard state that was passed to the log, and one after it that was not. */
   private loggedState: HardState;
@@ -48,16 +45,13 @@ export class LogAppends {
 
   /** `onDurable` is called with each message whose append is durable. */
   constructor(
-    raft: RawNode["raft"],
+    private readonly raft: RawNode["raft"],
     loggedState: HardState,
-    sink: AppendSink,
-    onDurable: (message: Message) => void,
+    private readonly sink: AppendSink,
+    private readonly onDurable: (message: Message) => void,
   ) {
-    this.raft = raft;
     this.loggedState = loggedState;
     this.loggedIndex = raft.log.lastIndex();
-    this.sink = sink;
-    this.onDurable = onDurable;
   }
 
   /** Number of appends that are not durable yet. */

@@ -18,11 +18,8 @@ export interface Published {
 
 export class Publication {
   private attributes: "due" | "proposed" | "applied" = "due";
-  private readonly published: Published;
 
-  constructor(published: Published) {
-    this.published = published;
-  }
+  constructor(private readonly published: Published) {}
 
   /** Whether the attributes are applied, so that the member can serve clients. */
   get done(): boolean {

@@ -12,14 +12,11 @@ import type { StorageCommand } from "../disk/storage-jobs.ts";
 import type { ReceivedDatabase } from "./events.ts";
 
 export class SnapshotInstall {
-  private readonly commands: StorageCommand[];
   /** Index of the snapshot whose database is awaited, and the entries that follow it. */
   private awaited: { readonly index: number; readonly entries: Entry[] } | undefined;
   private replaced: Backend[] = [];
 
-  constructor(commands: StorageCommand[]) {
-    this.commands = commands;
-  }
+  constructor(private readonly commands: StorageCommand[]) {}
 
   get isAwaited(): boolean {
     return this.awaited !== undefined;

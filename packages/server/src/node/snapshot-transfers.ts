@@ -26,12 +26,9 @@ interface Transfer {
 }
 
 export class SnapshotTransfers {
-  private readonly context: TransfersContext;
   private readonly byMember = new Map<bigint, Transfer>();
 
-  constructor(context: TransfersContext) {
-    this.context = context;
-  }
+  constructor(private readonly context: TransfersContext) {}
 
   /**
    * `message` comes from raft and has the lowest index that helps the receiver. A leader that was

@@ -10,15 +10,13 @@ import { InternalProposal, type Proposal } from "../proposal/proposal.ts";
 const ACTIVATE = 1;
 
 export class SpaceAlarm {
-  private readonly memberId: bigint;
-  private readonly propose: (proposal: Proposal) => void;
   /** Undefined if the alarm is not being raised. */
   private waiters: (() => void)[] | undefined;
 
-  constructor(memberId: bigint, propose: (proposal: Proposal) => void) {
-    this.memberId = memberId;
-    this.propose = propose;
-  }
+  constructor(
+    private readonly memberId: bigint,
+    private readonly propose: (proposal: Proposal) => void,
+  ) {}
 
   /** Calls `then` when the alarm is raised, or could not be raised. */
   raise(then: () => void): void {

@@ -20,13 +20,10 @@ import type { MemberEvent } from "./events.ts";
 import type { Member } from "./member.ts";
 
 export class TurnLoop {
-  readonly member: Member;
   /** The last leader that was logged and counted. `leader` is 0 if there was none. */
   private leaderSeen = { leader: 0n, term: 0 };
 
-  constructor(member: Member) {
-    this.member = member;
-  }
+  constructor(readonly member: Member) {}
 
   // ---- events -----------------------------------------------------------------------------------
 

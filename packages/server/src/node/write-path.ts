@@ -68,13 +68,11 @@ export interface WriteContext {
 }
 
 export class WritePath {
-  private readonly context: WriteContext;
   private readonly queue = new WriteQueue();
   private readonly queuedBytesMax: number;
   private readonly proposals = new ProposalQueue();
   private readonly changes: MembershipChanges;
   private readonly forwarded = new ForwardedProposals();
-  private readonly electionMs: number;
   /** For each of the latest batches, oldest first: the number of the first append after it. */
   private readonly batchAppends = new Array<number>(BATCHES_IN_FLIGHT_MAX).fill(0);
   /** The leader whose connection to this member broke last, and when. */
@@ -86,9 +84,10 @@ export class WritePath {
   /** When this member last became the leader. */
   private electedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(context: WriteContext, electionMs: number) {
-    this.context = context;
-    this.electionMs = electionMs;
+  constructor(
+    private readonly context: WriteContext,
+    private readonly electionMs: number,
+  ) {
     this.queuedBytesMax =
       CLIENT_MEMORY_SHARE * (context.options.clientMemory?.bytesMax ?? Number.POSITIVE_INFINITY);
     this.changes = new MembershipChanges(context.ids);

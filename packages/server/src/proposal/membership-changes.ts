@@ -37,13 +37,10 @@ interface ProposedChange {
 }
 
 export class MembershipChanges {
-  private readonly ids: RequestIds;
   private waiting: MembershipChange[] = [];
   private inFlight: ProposedChange | undefined;
 
-  constructor(ids: RequestIds) {
-    this.ids = ids;
-  }
+  constructor(private readonly ids: RequestIds) {}
 
   /** Queues a change. One that already fails its check is rejected without waiting for a leader. */
   add(change: MembershipChange): void {

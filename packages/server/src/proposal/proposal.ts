@@ -69,8 +69,6 @@ export function bodyOf<F extends RaftField>(field: F, request: RaftBodies[F]): U
  * alarms, compactions, and revocations of leases. While auth is on, it acts as root.
  */
 export class InternalProposal<F extends RaftField = RaftField> implements Proposal {
-  readonly field: F;
-  readonly request: RaftBodies[F];
   readonly body: UnencodedBody;
   username = "";
   authRevision = 0;
@@ -78,14 +76,14 @@ export class InternalProposal<F extends RaftField = RaftField> implements Propos
   proposedAtMs = 0;
   settled = false;
   awaitsRemoval = false;
-  private readonly onEnd: (error: Status | undefined) => void;
 
   /** `onEnd` gets undefined when the request is applied, or else the error. */
-  constructor(field: F, request: RaftBodies[F], onEnd: (error: Status | undefined) => void) {
-    this.field = field;
-    this.request = request;
+  constructor(
+    readonly field: F,
+    readonly request: RaftBodies[F],
+    private readonly onEnd: (error: Status | undefined) => void,
+  ) {
     this.body = bodyOf(field, request);
-    this.onEnd = onEnd;
   }
 
   /** `authRevision` must be the current revision of the auth store. */

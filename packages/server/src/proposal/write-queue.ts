@@ -24,7 +24,6 @@ const NARROW_WINDOW = WRITE_BYTES_IN_FLIGHT / 4;
 const LIGHT_WRITER_MS = 1000;
 
 class Lane {
-  readonly client: object | undefined;
   waiting: Proposal[] = [];
   /** How many of `waiting` are in the append that is being filled. Shifting each would be O(n). */
   selected = 0;
@@ -33,9 +32,7 @@ class Lane {
   weightInFlight = 0;
   deficit = 0;
 
-  constructor(client: object | undefined) {
-    this.client = client;
-  }
+  constructor(readonly client: object | undefined) {}
 }
 
 /** An append whose writes are in flight. */

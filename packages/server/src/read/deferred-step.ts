@@ -12,14 +12,12 @@ import type { Read, ReadProgress, ReadTurn } from "./read.ts";
 export class DeferredStep implements Read {
   readonly linearizable = false;
   arrivedAtMs = 0;
-  readonly call: Call;
   private hasWaited = false;
-  private readonly step: () => void;
 
-  constructor(call: Call, step: () => void) {
-    this.call = call;
-    this.step = step;
-  }
+  constructor(
+    readonly call: Call,
+    private readonly step: () => void,
+  ) {}
 
   get client(): object {
     return this.call.peer;

@@ -32,8 +32,6 @@ const DUE_SHARE = 1 / 10;
 const DUE_BYTES_MAX = 3 * 1024 * 1024;
 
 export class ReadAdmission {
-  private readonly memory: ClientMemory;
-  private readonly turn: ReadTurn;
   private readonly waiting = new FairQueue<object | undefined, Read>();
   private head: Read | undefined;
   /** Whether the head waits here, and not in one of the queues of running reads. */
@@ -48,10 +46,10 @@ export class ReadAdmission {
   private measuredSinceMs = Number.NEGATIVE_INFINITY;
   private nowMs = 0;
 
-  constructor(memory: ClientMemory, turn: ReadTurn) {
-    this.memory = memory;
-    this.turn = turn;
-  }
+  constructor(
+    private readonly memory: ClientMemory,
+    private readonly turn: ReadTurn,
+  ) {}
 
   /** Whether the read may continue. If not, it is kept until `takeDue` returns it. */
   admit(read: Read): boolean {

@@ -30,11 +30,8 @@ export class ReadBarrier {
   private round: Round | undefined;
   /** Confirmed reads that wait for entries to be applied. The read indexes ascend. */
   private confirmed: { readonly index: number; readonly reads: readonly Read[] }[] = [];
-  private readonly newContext: () => number;
 
-  constructor(newContext: () => number) {
-    this.newContext = newContext;
-  }
+  constructor(private readonly newContext: () => number) {}
 
   /** Rejects the read if too many already wait for a round. */
   add(read: Read): void {

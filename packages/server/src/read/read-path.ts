@@ -41,12 +41,10 @@ export interface ReadContext {
 }
 
 export class ReadPath {
-  private readonly context: ReadContext;
   private readonly barrier: ReadBarrier;
   private readonly queue: ReadQueue;
 
-  constructor(context: ReadContext) {
-    this.context = context;
+  constructor(private readonly context: ReadContext) {
     this.barrier = new ReadBarrier(() => context.ids.next());
     this.queue = new ReadQueue(() => context.wake(), context.clock, context.options.clientMemory);
   }

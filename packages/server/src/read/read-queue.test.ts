@@ -13,13 +13,11 @@ class PagedRead implements Read {
   arrivedAtMs = 0;
   runs = 0;
   isDone = false;
-  private readonly pages: readonly number[];
-  private readonly memory: ReadonlySet<number>;
 
-  constructor(pages: readonly number[], memory: ReadonlySet<number>) {
-    this.pages = pages;
-    this.memory = memory;
-  }
+  constructor(
+    private readonly pages: readonly number[],
+    private readonly memory: ReadonlySet<number>,
+  ) {}
 
   run(): ReadProgress {
     this.runs++;

@@ -39,18 +39,16 @@ export class ReadQueue {
   private readonly suspended = new Set<Read>();
   private readonly admission: ReadAdmission;
   private readonly turn: ReadTurn;
-  private readonly onMore: () => void;
 
   /** `onMore`: called when the next turn has work. */
   constructor(
-    onMore: () => void,
+    private readonly onMore: () => void,
     clock?: Clock,
     memory: ClientMemory = new ByteBudget(Number.MAX_SAFE_INTEGER),
   ) {
     this.turn = new ReadTurn(clock);
     this.admission = new ReadAdmission(memory, this.turn);
     this.sliced = new SliceScheduler(this.turn, (read) => this.run(read), onMore);
-    this.onMore = onMore;
   }
 
   get waitsForPages(): boolean {

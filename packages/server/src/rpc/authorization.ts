@@ -148,18 +148,14 @@ function clientOf({ peer }: CalledBy): object {
 class SlicedStep implements Read {
   readonly linearizable = false;
   arrivedAtMs = 0;
-  readonly call: CalledBy;
-  readonly fail: (error: Status) => void;
-  private readonly slices: Iterator<void>;
-  private readonly onDone: () => void;
   private hasWaited = false;
 
-  constructor(call: CalledBy, slices: Iterator<void>, onDone: () => void, fail: (error: Status) => void) {
-    this.call = call;
-    this.slices = slices;
-    this.onDone = onDone;
-    this.fail = fail;
-  }
+  constructor(
+    readonly call: CalledBy,
+    private readonly slices: Iterator<void>,
+    private readonly onDone: () => void,
+    readonly fail: (error: Status) => void,
+  ) {}
 
   get client(): object {
     return clientOf(this.call);
@@ -271,20 +267,17 @@ export function readFor(member: ServedMember, call: CalledBy, read: Read, needed
  */
 class CheckedRead implements Read {
   readonly linearizable: boolean;
-  private readonly member: ServedMember;
-  readonly call: CalledBy;
-  private readonly read: Read;
-  private readonly needed: PermissionRule;
   private identity: Identity | undefined;
   /** As in {@link identify}, a read waits for one merge of its caller's permissions. */
   private merge: Generator<void> | "done" | undefined;
 
-  constructor(member: ServedMember, call: CalledBy, read: Read, needed: PermissionRule) {
+  constructor(
+    private readonly member: ServedMember,
+    readonly call: CalledBy,
+    private readonly read: Read,
+    private readonly needed: PermissionRule,
+  ) {
     this.linearizable = read.linearizable;
-    this.member = member;
-    this.call = call;
-    this.read = read;
-    this.needed = needed;
   }
 
   get arrivedAtMs(): number {

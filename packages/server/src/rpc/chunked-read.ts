@@ -19,19 +19,17 @@ const CHUNK_BYTES = 256 * 1024;
 export class ChunkedRead implements Read {
   arrivedAtMs = 0;
   tookLong = false;
-  readonly linearizable: boolean;
-  readonly call: UnaryCall;
   private readonly memory: CallMemory;
-  private readonly begin: () => Uint8Array | Status | ChunkedResponse;
   private rest: ChunkedResponse | undefined;
   private readonly chunks: Uint8Array[] = [];
   private size = 0;
 
-  constructor(call: UnaryCall, linearizable: boolean, begin: () => Uint8Array | Status | ChunkedResponse) {
-    this.call = call;
+  constructor(
+    readonly call: UnaryCall,
+    readonly linearizable: boolean,
+    private readonly begin: () => Uint8Array | Status | ChunkedResponse,
+  ) {
     this.memory = new CallMemory(call);
-    this.linearizable = linearizable;
-    this.begin = begin;
   }
 
   get gone(): boolean {

@@ -29,16 +29,13 @@ export class HashKvRead implements Read {
   private task: HashTask | undefined;
   private waitsForThread = false;
   private begunAtMs = 0;
-  private readonly member: ServedMember;
-  private readonly revision: number;
-  private readonly caller: HashKvCaller;
 
   /** `revision` 0 is the current one. */
-  constructor(member: ServedMember, revision: number, caller: HashKvCaller) {
-    this.member = member;
-    this.revision = revision;
-    this.caller = caller;
-  }
+  constructor(
+    private readonly member: ServedMember,
+    private readonly revision: number,
+    private readonly caller: HashKvCaller,
+  ) {}
 
   get gone(): boolean {
     return this.caller.isGone();

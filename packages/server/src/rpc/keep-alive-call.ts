@@ -35,8 +35,6 @@ const ANONYMOUS_WAITING_MAX = 16;
  * one.
  */
 export class KeepAliveCall implements StreamListener {
-  private readonly member: ServedMember;
-  private readonly call: StreamCall;
   private readonly response: KeepAliveResponse;
   private readonly forgetLeader: () => void;
   /** Requests that are not served yet. */
@@ -48,9 +46,10 @@ export class KeepAliveCall implements StreamListener {
   /** Whether the client does not read its responses. */
   private full = false;
 
-  constructor(member: ServedMember, call: StreamCall) {
-    this.member = member;
-    this.call = call;
+  constructor(
+    private readonly member: ServedMember,
+    private readonly call: StreamCall,
+  ) {
     this.response = new KeepAliveResponse(member);
     this.forgetLeader = monitorLeader(member, call, () => this.fail(ERRORS.noLeader));
   }
@@ -196,14 +195,12 @@ export class KeepAliveCall implements StreamListener {
 /** A renewal by another member, the leader. */
 class Renewal implements LeaderTask {
   readonly request: PeerRequest;
-  private readonly stream: KeepAliveCall;
-  private readonly call: StreamCall;
-  private readonly id: bigint;
 
-  constructor(stream: KeepAliveCall, call: StreamCall, id: bigint) {
-    this.stream = stream;
-    this.call = call;
-    this.id = id;
+  constructor(
+    private readonly stream: KeepAliveCall,
+    private readonly call: StreamCall,
+    private readonly id: bigint,
+  ) {
     this.request = { kind: "renew-lease", lease: id };
   }
 
@@ -237,11 +234,8 @@ const TAG_TTL = 0x18;
 class KeepAliveResponse {
   private id = 0n;
   private ttlSeconds = 0;
-  private readonly member: ServedMember;
 
-  constructor(member: ServedMember) {
-    this.member = member;
-  }
+  constructor(private readonly member: ServedMember) {}
 
   /** Sets the fields and returns the encoded size. */
   of(id: bigint, ttlSeconds: number): number {

@@ -21,17 +21,12 @@ import { BarrierRead } from "../read/read.ts";
 import { reject, UnaryProposal } from "./unary.ts";
 
 export class Login {
-  private readonly call: UnaryCall;
-  private readonly member: ServedMember;
-  private readonly passwords: Passwords;
-  private readonly request: AuthenticateRequest;
-
-  constructor(call: UnaryCall, member: ServedMember, passwords: Passwords, request: AuthenticateRequest) {
-    this.call = call;
-    this.member = member;
-    this.passwords = passwords;
-    this.request = request;
-  }
+  constructor(
+    private readonly call: UnaryCall,
+    private readonly member: ServedMember,
+    private readonly passwords: Passwords,
+    private readonly request: AuthenticateRequest,
+  ) {}
 
   begin(): void {
     if (this.call.cancelled) return;
@@ -81,18 +76,13 @@ export class Login {
 }
 
 class LoginProposal extends UnaryProposal {
-  private readonly isStillGood: () => boolean;
-  private readonly repeat: () => void;
-
   constructor(
     call: UnaryCall,
     request: InternalAuthenticateRequest,
-    isStillGood: () => boolean,
-    repeat: () => void,
+    private readonly isStillGood: () => boolean,
+    private readonly repeat: () => void,
   ) {
     super(call, { field: RaftRequestField.authenticate, request });
-    this.isStillGood = isStillGood;
-    this.repeat = repeat;
   }
 
   override succeed(result: EncodedMessage): void {

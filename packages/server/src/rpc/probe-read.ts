@@ -11,18 +11,15 @@ import type { ServedMember } from "../node/served-member.ts";
 import type { Read, ReadProgress, ReadTurn } from "../read/read.ts";
 
 export class ProbeRead implements Read {
-  readonly linearizable: boolean;
   arrivedAtMs = 0;
   gone = false;
   private task: ReadTask | undefined;
-  private readonly member: ServedMember;
-  private readonly onEnd: (error: Status | undefined) => void;
 
-  constructor(member: ServedMember, linearizable: boolean, onEnd: (error: Status | undefined) => void) {
-    this.member = member;
-    this.linearizable = linearizable;
-    this.onEnd = onEnd;
-  }
+  constructor(
+    private readonly member: ServedMember,
+    readonly linearizable: boolean,
+    private readonly onEnd: (error: Status | undefined) => void,
+  ) {}
 
   run(turn: ReadTurn): ReadProgress {
     this.task ??= this.member.store.range(createRangeRequest({ limit: 1, keysOnly: true }));

@@ -46,15 +46,12 @@ class GetRead implements Read {
   private slow: TaskRead | undefined;
   /** Whether it has waited for a turn with more time. */
   private hasWaited = false;
-  readonly call: UnaryCall;
-  private readonly member: ServedMember;
-  private readonly request: RangeRequest;
 
-  constructor(call: UnaryCall, member: ServedMember, request: RangeRequest) {
-    this.call = call;
-    this.member = member;
-    this.request = request;
-  }
+  constructor(
+    readonly call: UnaryCall,
+    private readonly member: ServedMember,
+    private readonly request: RangeRequest,
+  ) {}
 
   get linearizable(): boolean {
     return !this.request.serializable;

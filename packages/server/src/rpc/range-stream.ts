@@ -23,16 +23,14 @@ export class RangeStreamRead implements Read, ServerStreamListener {
   /** What the member runs, and resumes when the client has read more. */
   private checked: Read = this;
   isPartlySent = false;
-  readonly call: StreamCall;
   private readonly memory: CallMemory;
-  private readonly member: ServedMember;
-  private readonly request: RangeRequest;
 
-  constructor(call: StreamCall, member: ServedMember, request: RangeRequest) {
-    this.call = call;
+  constructor(
+    readonly call: StreamCall,
+    private readonly member: ServedMember,
+    private readonly request: RangeRequest,
+  ) {
     this.memory = new CallMemory(call);
-    this.member = member;
-    this.request = request;
     this.linearizable = !request.serializable;
   }
 

@@ -22,8 +22,6 @@ const BLOB_BYTES = 32 * 1024;
 const CHUNK_BYTES = 8 * BLOB_BYTES;
 
 export class SnapshotStream implements SnapshotConsumer, ServerStreamListener {
-  private readonly call: StreamCall;
-  private readonly member: ServedMember;
   private job: SnapshotJob | undefined;
   private version = "";
   private begunAtMs = 0;
@@ -33,9 +31,10 @@ export class SnapshotStream implements SnapshotConsumer, ServerStreamListener {
   /** Whether the queue was full after the last chunk. */
   private isSuspended = false;
 
-  constructor(call: StreamCall, member: ServedMember) {
-    this.call = call;
-    this.member = member;
+  constructor(
+    private readonly call: StreamCall,
+    private readonly member: ServedMember,
+  ) {
     call.highWaterBytes = CHUNK_BYTES;
     call.hold(CHUNK_BYTES); // For the read in flight. This can end the call.
     if (!call.finished) this.job = member.jobs.openSnapshot(this);

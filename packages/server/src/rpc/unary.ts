@@ -88,29 +88,21 @@ export class UnaryProposal implements Proposal {
  */
 export class TaskRead implements Read {
   tookLong = false;
-  readonly linearizable: boolean;
   arrivedAtMs = 0;
   private task: ReadTask | undefined;
   private readonly memory: CallMemory;
-  readonly call: UnaryCall;
-  private readonly member: ServedMember;
   /** The metrics count the read as this type: READ_RANGE or READ_TXN. */
   private readonly kind: number;
-  private readonly begin: () => ReadTask;
 
   constructor(
-    call: UnaryCall,
-    member: ServedMember,
+    readonly call: UnaryCall,
+    private readonly member: ServedMember,
     kind: number,
-    linearizable: boolean,
-    begin: () => ReadTask,
+    readonly linearizable: boolean,
+    private readonly begin: () => ReadTask,
   ) {
-    this.call = call;
     this.memory = new CallMemory(call);
-    this.member = member;
     this.kind = kind;
-    this.linearizable = linearizable;
-    this.begin = begin;
   }
 
   get gone(): boolean {
@@ -172,12 +164,9 @@ export class TaskRead implements Read {
  * Without this, many long reads at once could fill the memory.
  */
 export class CallMemory {
-  private readonly call: { hold(bytes: number): void };
   private bytes = 0;
 
-  constructor(call: { hold(bytes: number): void }) {
-    this.call = call;
-  }
+  constructor(private readonly call: { hold(bytes: number): void }) {}
 
   /** If the client holds too much, this can end the call. */
   set(bytes: number): void {

@@ -50,23 +50,21 @@ export function watchMethods(audit?: AuditTrail): MethodRow[] {
 }
 
 class WatchCall implements StreamListener {
-  private readonly call: StreamCall;
-  private readonly member: ServedMember;
   private readonly hub: WatchHub;
   private readonly stream: WatchStream;
   private readonly metrics: ServerMetrics;
   private readonly forgetLeader: () => void;
-  private readonly audit: AuditTrail | undefined;
   /** Requests that wait until this member knows the caller's permissions. */
   private readonly waiting: WatchRequest[] = [];
   private waitingBytes = 0;
   private isAuthorizing = false;
 
-  constructor(call: StreamCall, member: ServedMember, audit: AuditTrail | undefined) {
+  constructor(
+    private readonly call: StreamCall,
+    private readonly member: ServedMember,
+    private readonly audit: AuditTrail | undefined,
+  ) {
     const { watches } = member;
-    this.call = call;
-    this.audit = audit;
-    this.member = member;
     this.hub = watches;
     this.metrics = member.metrics;
     call.highWaterBytes = STREAM_HIGH_WATER_BYTES;

@@ -61,9 +61,6 @@ export interface StateOwner {
 }
 
 export class StateRestore {
-  private readonly settings: MemberSettings;
-  private readonly owner: StateOwner;
-  private readonly opened: OpenedDatabase;
   private readonly electionTicks: number;
   readonly backend: PagedBackend;
   readonly membership: Membership;
@@ -76,15 +73,12 @@ export class StateRestore {
 
   /** `membership`: the correct contents of the membership buckets. Undefined: they are correct. */
   constructor(
-    settings: MemberSettings,
-    owner: StateOwner,
-    opened: OpenedDatabase,
+    private readonly settings: MemberSettings,
+    private readonly owner: StateOwner,
+    private readonly opened: OpenedDatabase,
     membership: MembershipSnapshot | undefined,
     fetchIds?: FetchIds,
   ) {
-    this.settings = settings;
-    this.owner = owner;
-    this.opened = opened;
     this.electionTicks = electionTicksOf(settings);
     this.backend = new PagedBackend(opened, {
       cacheBytesMax: settings.pageCacheBytesMax,

@@ -231,9 +231,6 @@ export interface WatchOptions {
 
 /** A watch as its client sees it. */
 class ClientWatch {
-  readonly key: string;
-  readonly end: string;
-  readonly flags: number;
   /** It must get every matching event from this revision on. */
   readonly start: number;
   readonly got: ModelEvent[] = [];
@@ -246,10 +243,12 @@ class ClientWatch {
   through: number;
   bookmarks = 0;
 
-  constructor(key: string, end: string, flags: number, start: number) {
-    this.key = key;
-    this.end = end;
-    this.flags = flags;
+  constructor(
+    readonly key: string,
+    readonly end: string,
+    readonly flags: number,
+    start: number,
+  ) {
     this.start = start;
     this.through = start - 1;
   }
@@ -280,8 +279,6 @@ export class WatchClient implements WatchSink {
   /** The responses that were read, in order. */
   readonly read: WatchResponse[] = [];
   isPaused = false;
-  private readonly world: WatchWorld;
-  private readonly capacityBytes: number;
   private readonly queue: Buffer[] = [];
   private owesDrain = false;
   queuedBytes = 0;
@@ -289,9 +286,10 @@ export class WatchClient implements WatchSink {
   heldBytes = 0;
   ended = false;
 
-  constructor(world: WatchWorld, capacityBytes: number) {
-    this.world = world;
-    this.capacityBytes = capacityBytes;
+  constructor(
+    private readonly world: WatchWorld,
+    private readonly capacityBytes: number,
+  ) {
     this.stream = world.hub.openStream(this);
   }
 

@@ -24,7 +24,6 @@ export interface DeliveryCounts {
 }
 
 export class DeliveryTimes {
-  private readonly histograms: DeliveryHistograms;
   private changes = 0;
   private beganAtMs = 0;
   private responsesBefore = 0;
@@ -33,9 +32,7 @@ export class DeliveryTimes {
   private settledResponses = 0;
   private settledEvents = 0;
 
-  constructor(histograms: DeliveryHistograms) {
-    this.histograms = histograms;
-  }
+  constructor(private readonly histograms: DeliveryHistograms) {}
 
   /**
    * Called before a change is delivered. If it returns true, {@link end} must be called afterwards.

@@ -17,15 +17,12 @@ export class EventPacker {
   /** Bytes that were copied so far. */
   copiedBytes = 0;
   private readonly packed: WatchEvent[] = [];
-  private readonly withPrevious: boolean;
   /** The events of the next block. */
   private open: WatchEvent[] = [];
   private openBytes = 0;
 
   /** `withPrevious`: whether a watcher needs the previous values. */
-  constructor(withPrevious: boolean) {
-    this.withPrevious = withPrevious;
-  }
+  constructor(private readonly withPrevious: boolean) {}
 
   add(event: WatchEvent): void {
     const { length } = (this.withPrevious && event.withPrevious) || event.plain;

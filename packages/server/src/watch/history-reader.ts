@@ -37,15 +37,13 @@ export interface HistoryState {
 }
 
 export class HistoryReader {
-  private readonly eventLog: EventLog;
-  private readonly state: HistoryState;
   private readonly encoder = new EventEncoder();
   private readonly found: WatcherSet[] = [];
 
-  constructor(eventLog: EventLog, state: HistoryState) {
-    this.eventLog = eventLog;
-    this.state = state;
-  }
+  constructor(
+    private readonly eventLog: EventLog,
+    private readonly state: HistoryState,
+  ) {}
 
   /**
    * Whether the events at the group's position can still be read: they are not compacted, or the

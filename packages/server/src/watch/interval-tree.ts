@@ -9,18 +9,17 @@ import type { Watcher } from "./watcher.ts";
 import { WatcherSet } from "./watcher-set.ts";
 
 class RangeNode extends WatcherSet {
-  readonly lo: string;
-  readonly hi: string;
   left: RangeNode | undefined = undefined;
   right: RangeNode | undefined = undefined;
   height = 1;
   /** The greatest `hi` in this subtree. */
   hiMax: string;
 
-  constructor(lo: string, hi: string) {
+  constructor(
+    readonly lo: string,
+    readonly hi: string,
+  ) {
     super();
-    this.lo = lo;
-    this.hi = hi;
     this.hiMax = hi;
   }
 }

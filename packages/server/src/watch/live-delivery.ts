@@ -31,7 +31,6 @@ export interface LiveDeliveryParts {
 }
 
 export class LiveDelivery implements ChangeListener {
-  private readonly parts: LiveDeliveryParts;
   private readonly groups: WatcherGroups;
   private readonly eventLog: EventLog;
   private readonly delivery: Delivery;
@@ -47,8 +46,7 @@ export class LiveDelivery implements ChangeListener {
   private readonly found: Watcher[] = [];
   private readonly foundChange: number[] = [];
 
-  constructor(parts: LiveDeliveryParts) {
-    this.parts = parts;
+  constructor(private readonly parts: LiveDeliveryParts) {
     this.groups = parts.groups;
     this.eventLog = parts.eventLog;
     this.delivery = parts.delivery;

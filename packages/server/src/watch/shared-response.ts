@@ -21,7 +21,6 @@ const SPACE_BYTES = 4096;
 const NO_EVENTS: readonly WatchEvent[] = [];
 
 export class SharedResponse {
-  private readonly headers: HeaderSource;
   // The current events.
   private events = NO_EVENTS;
   private lo = 0;
@@ -45,9 +44,7 @@ export class SharedResponse {
   /** Memory for short kept responses. */
   private readonly space = new Uint8Array(SPACE_BYTES);
 
-  constructor(headers: HeaderSource) {
-    this.headers = headers;
-  }
+  constructor(private readonly headers: HeaderSource) {}
 
   /** Prepares a response with `events[lo, hi)` for this watch. Returns its size. */
   prepare(

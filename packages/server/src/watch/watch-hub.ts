@@ -86,7 +86,6 @@ const REASON_EMPTY_RANGE = "mvcc: watcher range is empty";
 const REASON_DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
 
 export class WatchHub {
-  private readonly options: WatchHubOptions;
   private readonly limits: WatchLimits;
   private readonly eventLog: EventLog;
   private readonly reader: HistoryReader;
@@ -104,11 +103,10 @@ export class WatchHub {
   private readonly streams = new Set<WatchStream>();
   private watchers = 0;
 
-  constructor(options: WatchHubOptions) {
+  constructor(private readonly options: WatchHubOptions) {
     const { state } = options;
     const { currentRevision } = state.store;
     const limits = { ...DEFAULT_WATCH_LIMITS, ...options.limits };
-    this.options = options;
     this.limits = limits;
     this.eventLog = new EventLog(currentRevision + 1, limits.logBytesMax);
     this.reader = new HistoryReader(this.eventLog, state);

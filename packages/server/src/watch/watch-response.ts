@@ -50,10 +50,7 @@ export class WatchResponse {
   lo = 0;
   hi = 0;
   withPrevious = false;
-  private readonly headers: HeaderSource;
-  constructor(headers: HeaderSource) {
-    this.headers = headers;
-  }
+  constructor(private readonly headers: HeaderSource) {}
 
   /** Sets header and id, and clears all other fields. */
   begin(revision: number, watchId: WatchId): this {

@@ -33,25 +33,17 @@ export class WatcherGroups {
   private readonly queue: UnsyncedQueue;
   /** Streams that accept data again and have victims. */
   private returning: WatchStream[] = [];
-  private readonly reader: HistoryReader;
-  private readonly delivery: Delivery;
-  private readonly state: HistoryState;
-  private readonly limits: WatchLimits;
 
   constructor(
     revision: number,
-    reader: HistoryReader,
-    delivery: Delivery,
-    state: HistoryState,
-    limits: WatchLimits,
+    private readonly reader: HistoryReader,
+    private readonly delivery: Delivery,
+    private readonly state: HistoryState,
+    private readonly limits: WatchLimits,
   ) {
     this.revision = revision;
-    this.limits = limits;
     this.synced = new WatcherGroup(revision + 1, limits);
     this.queue = new UnsyncedQueue(limits);
-    this.reader = reader;
-    this.delivery = delivery;
-    this.state = state;
   }
 
   /** Whether a watcher in the synced group still misses events. */
@@ -403,11 +395,8 @@ class UnsyncedQueue {
   private readonly groups: WatcherGroup[] = [];
   /** Maps each window to the groups whose share has not begun. */
   private readonly waiting = new Map<number, WatcherGroup>();
-  private readonly limits: WatchLimits;
 
-  constructor(limits: WatchLimits) {
-    this.limits = limits;
-  }
+  constructor(private readonly limits: WatchLimits) {}
 
   get all(): readonly WatcherGroup[] {
     return this.groups;

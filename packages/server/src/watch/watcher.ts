@@ -65,10 +65,6 @@ interface WatcherOwner {
 }
 
 export class Watcher {
-  readonly stream: WatchStream;
-  readonly id: WatchId;
-  readonly key: string;
-  readonly end: string;
   /** Finds a watcher of one key. Kept, because thousands change their group in one turn. */
   readonly mapKey: string;
   /**
@@ -76,7 +72,6 @@ export class Watcher {
    * watcher leaves a group that has read further.
    */
   next: number;
-  flags: number;
   state: WatchState = WatchState.REMOVED;
   /** The group that can find it by key. Defined while the watcher is live or catching up. */
   group: WatcherOwner | undefined = undefined;
@@ -84,14 +79,16 @@ export class Watcher {
   following: Watcher | undefined = undefined;
   previous: Watcher | undefined = undefined;
 
-  constructor(stream: WatchStream, id: WatchId, key: string, end: string, next: number, flags: number) {
-    this.stream = stream;
-    this.id = id;
-    this.key = key;
-    this.end = end;
+  constructor(
+    readonly stream: WatchStream,
+    readonly id: WatchId,
+    readonly key: string,
+    readonly end: string,
+    next: number,
+    public flags: number,
+  ) {
     this.mapKey = end === ONE_KEY ? mapKey(key) : key;
     this.next = next;
-    this.flags = flags;
   }
 
   /** The watcher holds this much memory. */

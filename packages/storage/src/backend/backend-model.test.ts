@@ -68,10 +68,8 @@ class World {
   root!: CommitReport["root"];
   fetches: PageFetch[] = [];
   responses: { id: number; nodes: PageNode[] }[] = [];
-  readonly plant: Plant;
 
-  constructor(plant: Plant = {}) {
-    this.plant = plant;
+  constructor(readonly plant: Plant = {}) {
     this.disk.makeDirectory("/data");
     this.disk.syncDirectory("/");
     this.durable.set(0, new Map());

@@ -58,9 +58,6 @@ export interface CommitThreadListener {
 }
 
 export class CommitThread {
-  readonly opened: OpenedDatabase;
-  private readonly worker: Worker;
-  private readonly listener: CommitThreadListener;
   private closing: (() => void) | undefined;
   private onDefragmented: ((failure: string | undefined) => void) | undefined;
   private onScanned: ((next: ScanPosition | undefined) => void) | undefined;
@@ -87,10 +84,11 @@ export class CommitThread {
     });
   }
 
-  private constructor(worker: Worker, opened: OpenedDatabase, listener: CommitThreadListener) {
-    this.worker = worker;
-    this.opened = opened;
-    this.listener = listener;
+  private constructor(
+    private readonly worker: Worker,
+    readonly opened: OpenedDatabase,
+    private readonly listener: CommitThreadListener,
+  ) {
     worker.on("message", (reply: CommitReply) => this.onReply(reply));
     worker.on("error", (error) => this.fail(error));
     worker.on("exit", () => this.fail(new Error("the commit thread has ended")));

@@ -67,15 +67,14 @@ export class CommittedTree implements CommittedRoot {
 
 /** Shared by all trees: the cache, the fetches, and cursors for single look-ups and for scans. */
 export class TreePages {
-  readonly cache: PageCache;
-  readonly fetches: PageFetches;
   /** All look-ups share this cursor, because each ends before another begins. */
   readonly lookup: TreeCursor;
   private readonly idle: TreeCursor[] = [];
 
-  constructor(cache: PageCache, fetches: PageFetches) {
-    this.cache = cache;
-    this.fetches = fetches;
+  constructor(
+    readonly cache: PageCache,
+    readonly fetches: PageFetches,
+  ) {
     this.lookup = new TreeCursor(cache);
   }
 

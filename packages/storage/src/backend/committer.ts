@@ -82,11 +82,6 @@ export interface OpenedDatabase extends BackendStart {
 }
 
 export class Committer {
-  readonly opened: OpenedDatabase;
-  private readonly disk: Disk;
-  private readonly path: string;
-  private readonly options: CommitterOptions;
-  private current: CurrentFile;
   private fileNumber: number;
   private defragmentation: Defragmentation | undefined;
   private defragmentationEnd: DefragmentationEnd | undefined;
@@ -124,17 +119,12 @@ export class Committer {
   }
 
   private constructor(
-    disk: Disk,
-    path: string,
-    options: CommitterOptions,
-    current: CurrentFile,
-    opened: OpenedDatabase,
+    private readonly disk: Disk,
+    private readonly path: string,
+    private readonly options: CommitterOptions,
+    private current: CurrentFile,
+    readonly opened: OpenedDatabase,
   ) {
-    this.disk = disk;
-    this.path = path;
-    this.options = options;
-    this.current = current;
-    this.opened = opened;
     this.fileNumber = opened.file;
   }
 

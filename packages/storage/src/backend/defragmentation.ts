@@ -57,10 +57,6 @@ export interface DefragmentationOptions {
 }
 
 export class Defragmentation {
-  private readonly disk: Disk;
-  private readonly path: string;
-  private readonly from: FragmentedDatabase;
-  private readonly options: DefragmentationOptions;
   private readonly sliceBytes: number;
   private readonly temporaryPath: string;
   private readonly target: DiskFile;
@@ -89,11 +85,12 @@ export class Defragmentation {
     for (const name of disk.list(directory)) if (name.startsWith(PREFIX)) disk.remove(`${directory}/${name}`);
   }
 
-  constructor(disk: Disk, path: string, from: FragmentedDatabase, options: DefragmentationOptions) {
-    this.disk = disk;
-    this.path = path;
-    this.from = from;
-    this.options = options;
+  constructor(
+    private readonly disk: Disk,
+    private readonly path: string,
+    private readonly from: FragmentedDatabase,
+    private readonly options: DefragmentationOptions,
+  ) {
     this.sliceBytes = options.sliceBytes ?? SLICE_BYTES;
     this.base = from.root;
     this.temporaryPath = `${parentOf(path)}/${PREFIX}${from.root.transaction}`;

@@ -20,10 +20,6 @@ import type { RecordChunk } from "./record-chunk.ts";
 import { RecordLoader } from "./record-loader.ts";
 
 export class InlineStorage {
-  committer: Committer;
-  private readonly disk: Disk;
-  private readonly path: string;
-  private readonly options: CommitterOptions;
   private readonly files = new Map<number, NodeFile>();
   private newestFile: number;
 
@@ -34,11 +30,12 @@ export class InlineStorage {
     return new InlineStorage(disk, path, options, committer);
   }
 
-  private constructor(disk: Disk, path: string, options: CommitterOptions, committer: Committer) {
-    this.disk = disk;
-    this.path = path;
-    this.options = options;
-    this.committer = committer;
+  private constructor(
+    private readonly disk: Disk,
+    private readonly path: string,
+    private readonly options: CommitterOptions,
+    public committer: Committer,
+  ) {
     this.newestFile = committer.opened.file;
     this.openFile(this.newestFile);
   }

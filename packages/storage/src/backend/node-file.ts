@@ -28,14 +28,12 @@ export function unpackNodes({ bytes, ids, ends }: PackedNodes): PageNode[] {
 }
 
 export class NodeFile {
-  readonly file: DiskFile;
-  readonly pageBytes: number;
   private scratch = new Uint8Array(0);
 
-  constructor(file: DiskFile, pageBytes: number) {
-    this.file = file;
-    this.pageBytes = pageBytes;
-  }
+  constructor(
+    readonly file: DiskFile,
+    readonly pageBytes: number,
+  ) {}
 
   /** Returns the nodes in ascending order of pages, each in memory of its own. */
   readNodes(pages: readonly number[], tree: Tree): PageNode[] {

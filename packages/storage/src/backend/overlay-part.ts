@@ -23,14 +23,12 @@ const OPERATION_BYTES = 8;
 
 /** The part at one moment, with the `late` and `maps` of that moment. */
 export class OverlayLayer {
-  readonly part: OverlayPart;
   late: RecordRun;
   maps: readonly (SmallMap | undefined)[];
   /** How many records of the ascending run belong to it. */
   ascendingEnd: number;
 
-  constructor(part: OverlayPart) {
-    this.part = part;
+  constructor(readonly part: OverlayPart) {
     this.late = part.late;
     this.maps = part.maps;
     this.ascendingEnd = part.ascending.length;

@@ -20,7 +20,6 @@ export class PageCache implements PageSource {
   /** Each fetch increases the epoch. */
   epoch = 0;
   protectedFrom = Infinity;
-  private readonly bytesMax: number;
   private readonly slots = new Map<number, number>();
   /**
    * By slot: page (-1: none), node, epoch of the last read, and whether it was read since the last
@@ -33,9 +32,7 @@ export class PageCache implements PageSource {
   private readonly free: number[] = [];
   private hand = 0;
 
-  constructor(bytesMax: number) {
-    this.bytesMax = bytesMax;
-  }
+  constructor(private readonly bytesMax: number) {}
 
   get count(): number {
     return this.slots.size;

@@ -23,10 +23,6 @@ interface Fetch {
 }
 
 export class PageFetches {
-  private readonly cache: PageCache;
-  private readonly readers: Readers;
-  private readonly file: number;
-  private readonly ids: FetchIds;
   private readonly missing = new Set<number>();
   private missingTransaction = Infinity;
   private readonly inFlight = new Map<number, Fetch>();
@@ -38,12 +34,12 @@ export class PageFetches {
   private repeatedEpoch = Infinity;
 
   /** `file`: the file of the pages. `ids`: shared by the fetches of all files. */
-  constructor(cache: PageCache, readers: Readers, file: number, ids: FetchIds) {
-    this.cache = cache;
-    this.readers = readers;
-    this.file = file;
-    this.ids = ids;
-  }
+  constructor(
+    private readonly cache: PageCache,
+    private readonly readers: Readers,
+    private readonly file: number,
+    private readonly ids: FetchIds,
+  ) {}
 
   has(id: number): boolean {
     return this.inFlight.has(id);

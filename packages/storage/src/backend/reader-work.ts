@@ -77,18 +77,17 @@ interface Load {
 }
 
 export class ReaderWork {
-  private readonly disk: Disk;
-  private readonly path: string;
   private readonly files = new Map<number, NodeFile>();
-  private readonly reply: Reply;
   private load: Load | undefined;
   private readonly hashes = new Map<number, HashJob>();
   private readonly snapshots = new Map<number, Snapshot>();
 
-  constructor(disk: Disk, path: string, pageBytes: number, reply: Reply) {
-    this.disk = disk;
-    this.path = path;
-    this.reply = reply;
+  constructor(
+    private readonly disk: Disk,
+    private readonly path: string,
+    pageBytes: number,
+    private readonly reply: Reply,
+  ) {
     this.openFile(1, pageBytes);
   }
 

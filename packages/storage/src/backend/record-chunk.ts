@@ -21,7 +21,6 @@ const HEADER_BYTES = 8;
 const INDEX_BYTES = CHUNK_RECORDS * (8 + 4 + 4 + 4);
 
 export class RecordChunk {
-  readonly memory: SharedArrayBuffer;
   readonly mains: Float64Array;
   /** Twice the sub revision, plus one for a tombstone. */
   readonly minors: Uint32Array;
@@ -31,8 +30,7 @@ export class RecordChunk {
   private readonly header: Uint32Array;
   private dataBytes = 0;
 
-  constructor(memory: SharedArrayBuffer = RecordChunk.memoryFor(0)) {
-    this.memory = memory;
+  constructor(readonly memory: SharedArrayBuffer = RecordChunk.memoryFor(0)) {
     this.header = new Uint32Array(memory, 0, 2);
     this.mains = new Float64Array(memory, HEADER_BYTES, CHUNK_RECORDS);
     const wordsAt = HEADER_BYTES + 8 * CHUNK_RECORDS;

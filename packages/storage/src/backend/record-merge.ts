@@ -40,10 +40,6 @@ interface RunHead {
 export class RecordMerge {
   /** The newest run comes first. */
   private readonly heads: RunHead[] = [];
-  private readonly tree: CommittedTree;
-  private readonly bucket: Bucket | null;
-  private readonly cursor: TreeCursor;
-  private readonly hi: RecordBound;
   private outcome: SeekResult = FOUND;
   /** Everything before this place was visited. */
   private main: number;
@@ -54,16 +50,12 @@ export class RecordMerge {
 
   constructor(
     layers: readonly OverlayLayer[],
-    tree: CommittedTree,
-    bucket: Bucket | null,
-    cursor: TreeCursor,
+    private readonly tree: CommittedTree,
+    private readonly bucket: Bucket | null,
+    private readonly cursor: TreeCursor,
     lo: RecordBound,
-    hi: RecordBound,
+    private readonly hi: RecordBound,
   ) {
-    this.tree = tree;
-    this.bucket = bucket;
-    this.cursor = cursor;
-    this.hi = hi;
     this.main = lo.main;
     this.minor = lo.minor;
     for (const layer of layers) {

@@ -50,23 +50,14 @@ const putKey = new Uint8Array(RECORD_KEY_BYTES);
 const tombstoneKey = new Uint8Array(TOMBSTONE_KEY_BYTES);
 
 export class StoreView implements BackendView {
-  protected layers: readonly OverlayLayer[];
-  protected tree: CommittedTree;
-  protected pages: TreePages;
-  private readonly end: (view: StoreView) => void;
   private isOpen = true;
 
   constructor(
-    layers: readonly OverlayLayer[],
-    tree: CommittedTree,
-    pages: TreePages,
-    end: (view: StoreView) => void,
-  ) {
-    this.layers = layers;
-    this.tree = tree;
-    this.pages = pages;
-    this.end = end;
-  }
+    protected layers: readonly OverlayLayer[],
+    protected tree: CommittedTree,
+    protected pages: TreePages,
+    private readonly end: (view: StoreView) => void,
+  ) {}
 
   /** Only the creator of the view needs its layers. */
   get pinnedLayers(): readonly OverlayLayer[] {

@@ -33,18 +33,16 @@ const BRANCHES_MAX = 4096;
  * in one while the other is filled.
  */
 class Window implements PageSource {
-  private readonly file: NodeFile;
-  private readonly tree: Tree;
   private readonly branches = new Map<number, Uint8Array>();
   /** Average size of the leaves that were read last. */
   leafBytes = WINDOW_BYTES;
   private leaves = new Map<number, Uint8Array>();
   private readonly buffers: [Uint8Array, Uint8Array] = [new Uint8Array(0), new Uint8Array(0)];
 
-  constructor(file: NodeFile, tree: Tree) {
-    this.file = file;
-    this.tree = tree;
-  }
+  constructor(
+    private readonly file: NodeFile,
+    private readonly tree: Tree,
+  ) {}
 
   node(page: number): Uint8Array | undefined {
     return this.leaves.get(page) ?? this.branches.get(page);

@@ -25,8 +25,6 @@ import { FOUND, rootBucket, TreeCursor } from "./tree-cursor.ts";
 const SLICE_BRANCHES = 128;
 
 export class CopyCheck {
-  private readonly file: DiskFile;
-  private readonly meta: Meta;
   /** Maps the first page of a node to the checksum in its parent. */
   private readonly checksums: Uint32Array;
   /** Branches that are not read yet, with the number of levels below them. */
@@ -37,10 +35,11 @@ export class CopyCheck {
   /** The start of a page that the last chunk ended in. */
   private rest: Uint8Array = EMPTY_BYTES;
 
-  constructor(file: DiskFile, meta: Meta) {
+  constructor(
+    private readonly file: DiskFile,
+    private readonly meta: Meta,
+  ) {
     assert(hasChecksums(meta), "a file without checksums cannot be verified");
-    this.file = file;
-    this.meta = meta;
     this.checksums = new Uint32Array(meta.highWaterMark);
     this.addTree(meta.root);
     const buckets = new TreeCursor({ node: (page) => readNode(file, page, meta.pageBytes, meta) });

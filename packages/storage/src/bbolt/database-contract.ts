@@ -74,18 +74,16 @@ export interface ContractOptions {
 }
 
 export class ContractRun {
-  private readonly host: CrashingDisk;
-  private readonly path: string;
-  private readonly options: ContractOptions;
   private database: Database;
   private model: Model = CONTRACT_BUCKETS.map(() => new Map());
   private pins: Pin[] = [];
   private counter = 0;
 
-  constructor(host: CrashingDisk, path: string, options: ContractOptions) {
-    this.host = host;
-    this.path = path;
-    this.options = options;
+  constructor(
+    private readonly host: CrashingDisk,
+    private readonly path: string,
+    private readonly options: ContractOptions,
+  ) {
     assert.ok(createDatabase(host.disk, path, CONTRACT_BUCKETS, options.pageBytes));
     this.database = this.open();
     this.database.findFreePages(Number.POSITIVE_INFINITY);

@@ -10,14 +10,13 @@ import { readNode } from "./page-store.ts";
 import { type Bucket, FOUND, type PageSource, rootBucket, TreeCursor } from "./tree-cursor.ts";
 
 export class DatabaseReader {
-  readonly file: DiskFile;
-  readonly meta: Meta;
   readonly pages: PageSource;
 
   /** The caller closes the file. */
-  constructor(file: DiskFile, meta: Meta = readMeta(file)) {
-    this.file = file;
-    this.meta = meta;
+  constructor(
+    readonly file: DiskFile,
+    readonly meta: Meta = readMeta(file),
+  ) {
     this.pages = { node: (page) => readNode(file, page, meta.pageBytes, meta) };
   }
 

@@ -163,11 +163,8 @@ describe("planted bugs are caught", () => {
 
 /** Delays data pages until the meta page of their commit was written and synced. */
 class MetaFirstDisk extends FaultyDisk {
-  private readonly disk: FaultyDisk;
-
-  constructor(disk: FaultyDisk) {
+  constructor(private readonly disk: FaultyDisk) {
     super();
-    this.disk = disk;
   }
 
   override open(path: string, mode: "read" | "write" | "create" | "open-or-create"): DiskFile {

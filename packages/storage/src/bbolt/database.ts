@@ -56,8 +56,6 @@ export interface Commit extends Tree {
 export class Database {
   /** The member that had made the last commit when the file was opened. 0: unknown. */
   readonly writerId: bigint;
-  private readonly file: DiskFile;
-  private readonly options: DatabaseOptions;
   private readonly store: PageStore;
   private readonly writer: TreeWriter;
   private readonly names: readonly Uint8Array[];
@@ -85,10 +83,11 @@ export class Database {
     return undefined;
   }
 
-  private constructor(file: DiskFile, options: DatabaseOptions) {
+  private constructor(
+    private readonly file: DiskFile,
+    private readonly options: DatabaseOptions,
+  ) {
     const meta = readMeta(file);
-    this.file = file;
-    this.options = options;
     this.meta = meta;
     this.store = new PageStore(file, meta.pageBytes, meta, options);
     this.writer = new TreeWriter(this.store);

@@ -93,7 +93,6 @@ function grownUint32(array: Uint32Array): Uint32Array<ArrayBuffer> {
 
 /** Reads a batch in order: `next` moves to an operation, and the fields describe it. */
 export class OperationReader {
-  readonly bytes: Uint8Array;
   readonly count: number;
   bucket = 0;
   kind = OPERATION_PUT;
@@ -104,8 +103,7 @@ export class OperationReader {
   private entryAt: number;
   private readonly end: number;
 
-  constructor(bytes: Uint8Array) {
-    this.bytes = bytes;
+  constructor(readonly bytes: Uint8Array) {
     this.end = bytes.length - FOOTER_BYTES;
     this.count = readUint32(bytes, this.end);
     const dataBytes = readUint32(bytes, this.end + 4);

@@ -3,10 +3,8 @@
  */
 export class PageBits {
   private readonly words: Uint32Array;
-  private readonly bound: number;
 
-  constructor(bound: number) {
-    this.bound = bound;
+  constructor(private readonly bound: number) {
     this.words = new Uint32Array((bound + 31) >>> 5);
   }
 

@@ -104,7 +104,6 @@ class PageCheck {
   disorder: PageProblem | undefined;
   /** Whether the tree has so many problems that further ones were not recorded. */
   isIncomplete = false;
-  private readonly file: DiskFile;
   private readonly problems: PageProblem[] = [];
   private pageBytes = 0;
   private highWaterMark = 0;
@@ -114,9 +113,7 @@ class PageCheck {
   private hasChecksums = false;
   private read!: (page: number) => Uint8Array;
 
-  constructor(file: DiskFile) {
-    this.file = file;
-  }
+  constructor(private readonly file: DiskFile) {}
 
   run(lists: PageLists | undefined): PageCheckReport {
     const bytes = new Uint8Array(META_BYTES);

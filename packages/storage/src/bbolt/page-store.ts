@@ -313,13 +313,10 @@ export function damaged(file: DiskFile, page: number, pageBytes: number, fault: 
  */
 class NodeCache {
   bytes = 0;
-  private readonly bytesMax: number;
   /** The least recently used node comes first. */
   private readonly nodes = new Map<number, Uint8Array>();
 
-  constructor(bytesMax: number) {
-    this.bytesMax = bytesMax;
-  }
+  constructor(private readonly bytesMax: number) {}
 
   get(page: number): Uint8Array | undefined {
     const node = this.nodes.get(page);

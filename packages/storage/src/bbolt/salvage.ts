@@ -56,16 +56,14 @@ export class Salvage {
   readonly lost: LostRange[] = [];
   /** If false, changed bytes in a value go unnoticed. Undefined if both meta pages are lost. */
   readonly hasChecksums: boolean | undefined;
-  private readonly file: DiskFile;
   private readonly pageBytes: number;
   private readonly tree: Tree;
   private readonly reached: PageBits;
 
-  constructor(file: DiskFile) {
+  constructor(private readonly file: DiskFile) {
     const bytes = new Uint8Array(META_BYTES);
     const found = findMeta((at) => bytes.subarray(0, file.read(bytes, 0, META_BYTES, at)));
     const meta = typeof found === "string" ? undefined : found;
-    this.file = file;
     this.hasChecksums = meta && hasChecksums(meta);
     this.pageBytes = meta?.pageBytes ?? PAGE_BYTES_DEFAULT;
     const highWaterMark = Math.min(meta?.highWaterMark ?? Infinity, Math.floor(file.size() / this.pageBytes));

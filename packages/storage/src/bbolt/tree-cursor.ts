@@ -90,16 +90,13 @@ export class TreeCursor {
   /** After a step has returned MISSED, this is the page that is not in memory. */
   missing = -1;
 
-  private readonly pages: PageSource;
   /** The path from the root to the leaf: nodes, and the index taken in each. */
   private readonly path: Uint8Array[] = [];
   private readonly indexes = new Int32Array(DEPTH_MAX);
   private depth = 0;
   private hasChecksums = false;
 
-  constructor(pages: PageSource) {
-    this.pages = pages;
-  }
+  constructor(private readonly pages: PageSource) {}
 
   /** FOUND if the key exists in the bucket. */
   get(bucket: Bucket, key: Uint8Array): SeekResult {

@@ -29,19 +29,18 @@ import { type Bucket, DEPTH_MAX, FOUND, rootBucket, TreeCursor, tooDeep } from "
 export type ReadNode = (page: number) => Uint8Array;
 
 export class TreeDifference {
-  private readonly oldRoot: NodeReference;
-  private readonly newRoot: NodeReference;
-  private readonly buckets: readonly string[];
   private readonly cursor: TreeCursor;
   private readonly old: Side;
   private readonly fresh: Side;
   private bucket = -1;
 
   /** `buckets`: the buckets to compare. Operations name them by their index here. */
-  constructor(read: ReadNode, oldRoot: NodeReference, newRoot: NodeReference, buckets: readonly string[]) {
-    this.oldRoot = oldRoot;
-    this.newRoot = newRoot;
-    this.buckets = buckets;
+  constructor(
+    read: ReadNode,
+    private readonly oldRoot: NodeReference,
+    private readonly newRoot: NodeReference,
+    private readonly buckets: readonly string[],
+  ) {
     this.cursor = new TreeCursor({ node: read });
     this.old = new Side(read);
     this.fresh = new Side(read);
@@ -127,16 +126,13 @@ class Side {
   /** If false, it is before the subtree of {@link child}. */
   isRecord = false;
   child: NodeReference = { page: 0, checksum: NO_CHECKSUM };
-  private readonly read: ReadNode;
   private readonly nodes: Uint8Array[] = [];
   private readonly indexes: number[] = [];
   private height = 0;
   private keyStart = 0;
   private keyEnd = 0;
 
-  constructor(read: ReadNode) {
-    this.read = read;
-  }
+  constructor(private readonly read: ReadNode) {}
 
   /** Levels of nodes below it, including the child itself. */
   get level(): number {

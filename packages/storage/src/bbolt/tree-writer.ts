@@ -38,7 +38,6 @@ import { forEachNode } from "./split.ts";
 import { type Bucket, DEPTH_MAX, tooDeep } from "./tree-cursor.ts";
 
 export class TreeWriter {
-  private readonly store: PageStore;
   /** The list of each level, the root's first. */
   private readonly levels: ElementList[] = [];
   private spare = new ElementList();
@@ -49,9 +48,7 @@ export class TreeWriter {
    */
   private atEnd = false;
 
-  constructor(store: PageStore) {
-    this.store = store;
-  }
+  constructor(private readonly store: PageStore) {}
 
   /**
    * Applies the operations to the tree of `bucket` (undefined: an empty one). They must ascend by

@@ -26,13 +26,10 @@ export interface FoundSnapshot {
 }
 
 export class Snapshotter {
-  readonly path: string;
-  private readonly disk: Disk;
-
-  constructor(disk: Disk, path: string) {
-    this.disk = disk;
-    this.path = path;
-  }
+  constructor(
+    private readonly disk: Disk,
+    readonly path: string,
+  ) {}
 
   /** The file is durable when this returns. */
   save(snapshot: Snapshot): void {

@@ -375,20 +375,15 @@ export interface OpenFileHost {
 
 /** An open file of the disk in memory. It reads for itself; changes go through the disk. */
 export class OpenFile implements DiskFile {
-  readonly path: string;
-  private readonly host: OpenFileHost;
-  private readonly inode: Inode;
-  private readonly writable: boolean;
-  private readonly epoch: number;
   private closed = false;
 
-  constructor(host: OpenFileHost, path: string, inode: Inode, writable: boolean, epoch: number) {
-    this.host = host;
-    this.path = path;
-    this.inode = inode;
-    this.writable = writable;
-    this.epoch = epoch;
-  }
+  constructor(
+    private readonly host: OpenFileHost,
+    readonly path: string,
+    private readonly inode: Inode,
+    private readonly writable: boolean,
+    private readonly epoch: number,
+  ) {}
 
   read(target: Uint8Array, offset: number, length: number, position: number): number {
     this.mustBeOpen();

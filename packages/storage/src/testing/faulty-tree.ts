@@ -25,7 +25,6 @@ type FileChange =
   | { readonly kind: "truncate"; readonly length: number };
 
 export class Inode {
-  readonly number: number;
   /** The written bytes. The rest of the file is zero, and so are bytes here beyond its end. */
   bytes: Uint8Array = new Uint8Array(0);
   length = 0;
@@ -40,9 +39,7 @@ export class Inode {
   /** Pages with a written byte, which take space on the device. */
   private readonly pages = new Set<number>();
 
-  constructor(number: number) {
-    this.number = number;
-  }
+  constructor(readonly number: number) {}
 
   get pageCount(): number {
     return this.pages.size;

@@ -44,10 +44,8 @@ const PLAIN_BUFFERS: BufferSupply = {
 export class WalBatch {
   bytes: Uint8Array;
   length = 0;
-  private readonly supply: BufferSupply;
 
-  constructor(supply: BufferSupply = PLAIN_BUFFERS) {
-    this.supply = supply;
+  constructor(private readonly supply: BufferSupply = PLAIN_BUFFERS) {
     this.bytes = supply.take(FIRST_SIZE_BYTES);
   }
 

@@ -49,14 +49,14 @@ export interface BufferMessage {
 }
 
 export class WalChannel {
-  readonly memory: SharedArrayBuffer;
   private readonly words: Int32Array;
   private readonly slots: Float64Array;
 
   constructor(
-    memory: SharedArrayBuffer = new SharedArrayBuffer(WORD_COUNT * 4 + JOBS_ON_THE_WAY_MAX * SLOT_FIELDS * 8),
+    readonly memory: SharedArrayBuffer = new SharedArrayBuffer(
+      WORD_COUNT * 4 + JOBS_ON_THE_WAY_MAX * SLOT_FIELDS * 8,
+    ),
   ) {
-    this.memory = memory;
     this.words = new Int32Array(memory, 0, WORD_COUNT);
     this.slots = new Float64Array(memory, WORD_COUNT * 4);
   }

@@ -254,8 +254,6 @@ function withFiles<T>(
 type Fail = (reason: string) => never;
 
 export class WalReader {
-  private readonly directory: string;
-  private readonly position: WalPosition;
   private readonly entries: Entry[] = [];
   private metadataRecord: Uint8Array | undefined;
   private metadata: WalMetadata | undefined;
@@ -267,10 +265,10 @@ export class WalReader {
   private snapshot: WalSnapshot | undefined;
   private end: LoadedSegment | undefined;
 
-  constructor(directory: string, position: WalPosition) {
-    this.directory = directory;
-    this.position = position;
-  }
+  constructor(
+    private readonly directory: string,
+    private readonly position: WalPosition,
+  ) {}
 
   /** Reads consecutive segments. The first must begin at or before the position. */
   readAll(segments: readonly LoadedSegment[]): void {

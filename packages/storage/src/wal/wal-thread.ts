@@ -203,15 +203,13 @@ export class WalThread implements WalWriter {
  * reused.
  */
 class SharedBuffers {
-  private readonly channel: WalChannel;
-  private readonly port: MessagePort;
   private readonly numbered: (Uint8Array | undefined)[] = [];
   private readonly free: Uint8Array[] = [];
 
-  constructor(channel: WalChannel, port: MessagePort) {
-    this.channel = channel;
-    this.port = port;
-  }
+  constructor(
+    private readonly channel: WalChannel,
+    private readonly port: MessagePort,
+  ) {}
 
   take(sizeMin: number): Uint8Array {
     // The largest one, because a batch that outgrows its buffer is copied.

@@ -25,8 +25,6 @@ const REFILL_AFTER_BYTES = 256 * 1024;
 const job: Job = { buffer: 0, length: 0, release: 0, close: false };
 
 class LogJobs {
-  private readonly wal: Wal;
-  private readonly data: WalWorkerData;
   private readonly channel: WalChannel;
   private readonly buffers: Uint8Array[] = [];
   private bufferMessages = 0;
@@ -36,9 +34,10 @@ class LogJobs {
     this.writtenAtMs = performance.now();
   };
 
-  constructor(wal: Wal, data: WalWorkerData) {
-    this.wal = wal;
-    this.data = data;
+  constructor(
+    private readonly wal: Wal,
+    private readonly data: WalWorkerData,
+  ) {
     this.channel = new WalChannel(data.channel);
   }
 

@@ -45,16 +45,14 @@ export class InlineWalWriter implements WalWriter {
   readonly batch = new WalBatch();
   pendingBytes = 0;
   synced = 0;
-  private readonly wal: Wal;
-  private readonly listener: WalListener;
   private appended = 0;
   private waiting: (Uint8Array | number)[] = [];
   private failed = false;
 
-  constructor(wal: Wal, listener: WalListener) {
-    this.wal = wal;
-    this.listener = listener;
-  }
+  constructor(
+    private readonly wal: Wal,
+    private readonly listener: WalListener,
+  ) {}
 
   append(): number {
     assert(!this.batch.isEmpty(), "an empty batch is not appended");

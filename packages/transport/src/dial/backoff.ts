@@ -7,14 +7,12 @@ const FACTOR = 1.6;
 const JITTER = 0.2;
 
 export class Backoff {
-  private readonly initialMs: number;
-  private readonly maxMs: number;
   private failures = 0;
 
-  constructor(initialMs: number, maxMs: number) {
-    this.initialMs = initialMs;
-    this.maxMs = maxMs;
-  }
+  constructor(
+    private readonly initialMs: number,
+    private readonly maxMs: number,
+  ) {}
 
   /** Counts a failure, and returns the delay before the next attempt in milliseconds. */
   next(): number {

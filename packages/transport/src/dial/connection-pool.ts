@@ -22,7 +22,6 @@ export interface PoolOptions {
 type Waiter = (result: Socket | Error) => void;
 
 export class ConnectionPool {
-  private readonly options: PoolOptions;
   private readonly open = new Set<Socket>();
   /** The most recently used one is last, and is reused first, so that the others can expire. */
   private idle: Socket[] = [];
@@ -30,9 +29,7 @@ export class ConnectionPool {
   private dials = 0;
   private isClosed = false;
 
-  constructor(options: PoolOptions) {
-    this.options = options;
-  }
+  constructor(private readonly options: PoolOptions) {}
 
   /**
    * The caller must release or destroy the socket. Rejects with the error of a failed dial, or with

@@ -1,13 +1,10 @@
 /** The URLs of one server. Requests use the current URL until it fails, and then the next one. */
 
 export class FailoverUrls {
-  private urls: readonly string[];
   private index = 0;
 
   /** `urls` must not be empty. */
-  constructor(urls: readonly string[]) {
-    this.urls = urls;
-  }
+  constructor(private urls: readonly string[]) {}
 
   get current(): string {
     return this.urls[this.index]!;

@@ -66,8 +66,6 @@ export class InputGate implements Scheduler {
   readonly owner: ByteOwner;
   /** Reads in place of the socket. It is closed when the gate opens or the input ends. */
   readonly reader: Socket;
-  private readonly accepted: Socket;
-  private readonly options: GateOptions;
   /** The accepted socket, or the TLS socket on top of it. */
   private socket: Socket;
   private activity: Activity;
@@ -83,11 +81,12 @@ export class InputGate implements Scheduler {
    * `accepted` must not have read anything, and must be consumed by `data` events. Throws if the
    * process has no descriptor left.
    */
-  constructor(accepted: Socket, options: GateOptions) {
+  constructor(
+    private readonly accepted: Socket,
+    private readonly options: GateOptions,
+  ) {
     const address = remoteAddressOf(accepted);
-    this.accepted = accepted;
     this.socket = accepted;
-    this.options = options;
     this.activity = { peer: { address } };
     this.reader = openReader(accepted, (chunk) => {
       this.chunk = chunk;

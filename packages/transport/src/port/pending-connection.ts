@@ -9,17 +9,15 @@ import type { InputGate } from "./input-gate.ts";
 export class PendingConnection {
   /** The accepted socket, or the TLS socket on top of it. */
   socket: Socket;
-  readonly gate: InputGate;
-  private readonly accepted: Socket;
-  private readonly onLeft: () => void;
   private timer: NodeJS.Timeout | undefined;
 
   /** `onLeft` is called when the connection is dispatched or closed. */
-  constructor(accepted: Socket, gate: InputGate, onLeft: () => void) {
-    this.gate = gate;
-    this.accepted = accepted;
+  constructor(
+    private readonly accepted: Socket,
+    readonly gate: InputGate,
+    private readonly onLeft: () => void,
+  ) {
     this.socket = accepted;
-    this.onLeft = onLeft;
     accepted.on("error", this.close);
     accepted.on("close", this.forget);
   }

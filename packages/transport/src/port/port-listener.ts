@@ -59,15 +59,14 @@ const ANONYMOUS_SPARED = 16;
 
 export class PortListener implements CountedPort {
   readonly connectionsMax: number;
-  private readonly listening: ListeningSocket;
-  private readonly options: PortOptions;
   private readonly gates: GateOptions;
   private readonly pending = new Set<PendingConnection>();
 
   /** `listening` must not have accepted anything yet. */
-  constructor(listening: ListeningSocket, options: PortOptions) {
-    this.listening = listening;
-    this.options = options;
+  constructor(
+    private readonly listening: ListeningSocket,
+    private readonly options: PortOptions,
+  ) {
     this.gates = { ...options, queue: new GateQueue() };
     this.connectionsMax = options.connectionsMax;
     options.count.add(this);

@@ -35,7 +35,6 @@ const REPEAT_INTERVAL_MS = 5000;
 const RECENT_REJECTIONS_MAX = 1000;
 
 export class TlsAcceptor {
-  private readonly options: TlsAcceptorOptions;
   private readonly recentRejections = new Set<string>();
   private recentSinceMs = 0;
   private readonly overhead = new RecordOverhead((socket) => {
@@ -43,9 +42,7 @@ export class TlsAcceptor {
     socket.destroy();
   });
 
-  constructor(options: TlsAcceptorOptions) {
-    this.options = options;
-  }
+  constructor(private readonly options: TlsAcceptorOptions) {}
 
   /**
    * Calls `onSecure` if the client is accepted, and closes the socket otherwise. `onHandshake` is

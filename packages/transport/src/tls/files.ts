@@ -26,19 +26,17 @@ export class ListenerError extends Error {}
  * as they are halfway through a rotation, the previous value stays in use.
  */
 export class Reloading<T> {
-  private readonly files: TlsFiles;
-  private readonly build: (credentials: Credentials) => T;
-  private readonly logger: Logger;
   private value: T;
   private loadedVersion: string;
   /** Logged once, but retried on every use: the cause may be a temporary lack of descriptors. */
   private failedVersion = "";
 
   /** Throws a {@link ListenerError} if the files are invalid. */
-  constructor(files: TlsFiles, build: (credentials: Credentials) => T, logger: Logger) {
-    this.files = files;
-    this.build = build;
-    this.logger = logger;
+  constructor(
+    private readonly files: TlsFiles,
+    private readonly build: (credentials: Credentials) => T,
+    private readonly logger: Logger,
+  ) {
     this.loadedVersion = this.version();
     try {
       this.value = build(readCredentials(files));

@@ -16,11 +16,9 @@ test("only a connection whose TLS records carry no data is closed", () => {
   class Connection extends EventEmitter {
     bytesRead = 0;
     readonly wire = { bytesRead: 300 };
-    readonly name: string;
 
-    constructor(name: string) {
+    constructor(readonly name: string) {
       super();
-      this.name = name;
       overhead.watch(this as unknown as TLSSocket, this.wire as unknown as Socket);
     }
   }

@@ -34,12 +34,9 @@ interface Counted {
 
 export class RecordOverhead {
   private readonly connections = new Map<TLSSocket, Counted>();
-  private readonly onExceeded: (secured: TLSSocket) => void;
   private ticker: Ticker | undefined;
 
-  constructor(onExceeded: (secured: TLSSocket) => void) {
-    this.onExceeded = onExceeded;
-  }
+  constructor(private readonly onExceeded: (secured: TLSSocket) => void) {}
 
   /** Watches a connection from the end of its handshake on. */
   watch(secured: TLSSocket, wire: Wire): void {

@@ -25,13 +25,10 @@ interface RevocationList {
 
 /** A CRL that is reloaded when it changes. While it is invalid, every certificate is rejected. */
 export class RevocationFile {
-  private readonly path: string;
   private version = "";
   private lists: readonly RevocationList[] = [];
 
-  constructor(path: string) {
-    this.path = path;
-  }
+  constructor(private readonly path: string) {}
 
   /**
    * Returns an error text if the leaf or an intermediate CA is revoked. Node links certificates by

@@ -45,16 +45,13 @@ const THOROUGH_IDLE_TURNS = 120;
 
 export class Deployment {
   restores = 0;
-  private readonly program: string;
   private readonly directory = scratch();
   private readonly running = new Map<Measured["name"], Measured>();
   private readonly members: { readonly server: Member; readonly probe: Probe }[] = [];
   private client: { readonly session: GrpcSession; readonly tokens: Tokens } | undefined;
 
   /** `program` is the path of an `etcd` that has its `etcdctl` beside it. */
-  constructor(program: string) {
-    this.program = program;
-  }
+  constructor(private readonly program: string) {}
 
   async fill(): Promise<void> {
     const probes = [new Probe(), new Probe()];

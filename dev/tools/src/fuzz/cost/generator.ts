@@ -33,11 +33,7 @@ const FIELDS_MAX = 150;
 const UNKNOWN_FIELD = { name: "unknown", jsonName: "unknown", property: "unknown", number: 15 };
 
 export class Generator {
-  private readonly random: Random;
-
-  constructor(random: Random) {
-    this.random = random;
-  }
+  constructor(private readonly random: Random) {}
 
   /** One plausible request, over gRPC. */
   plain(path: string, caller: Caller): Case {

@@ -27,11 +27,8 @@ export class Cluster {
   clusterId = 0n;
   private token = "";
   private addedIdFloor = ADDED_IDS.lo;
-  private readonly options: MemberOptions;
 
-  constructor(options: MemberOptions) {
-    this.options = options;
-  }
+  constructor(private readonly options: MemberOptions) {}
 
   async start(size: number) {
     for (let i = 1; i <= size; i++) await this.add(`m${i}`, await freePort());

@@ -148,20 +148,18 @@ export class Stream {
   private readonly waiting = new Set<() => void>();
   private readonly timeout: string | undefined;
   private readonly mask: Mask;
-  private readonly out: Transcript | undefined;
   private readonly show: Show;
   private readonly requestType: string;
   private readonly responseType: string;
 
   constructor(
     grpc: Grpc,
-    out: Transcript | undefined,
+    private readonly out: Transcript | undefined,
     method: string,
     { metadata = {}, headers = {}, omit = [], show = {}, timeout, gzip }: CallOptions = {},
   ) {
     this.timeout = timeout;
     this.mask = grpc.mask;
-    this.out = out;
     this.show = { ...grpc.show, ...show };
     const path = method.startsWith("/") ? method : `/${method}`;
     [, this.requestType, this.responseType] = protobuf.schema.methods[path] ?? ["unary", "", ""];

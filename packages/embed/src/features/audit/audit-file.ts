@@ -32,7 +32,6 @@ interface Batch {
 }
 
 export class AuditFile {
-  private readonly options: AuditFileOptions;
   private readonly worker: Worker;
   private collected = "";
   private collectedLines = 0;
@@ -42,10 +41,9 @@ export class AuditFile {
   private lost = 0;
   private onIdle: () => void = () => {};
 
-  constructor(options: AuditFileOptions) {
+  constructor(private readonly options: AuditFileOptions) {
     const { path, rotation, onFailure } = options;
     const workerData: AuditWorkerData = { path, rotation };
-    this.options = options;
     this.worker = startThread(WORKER_URL, { workerData });
     this.worker.on("message", (isWritten: boolean) => this.onResponse(isWritten));
     this.worker.on("error", onFailure);

@@ -43,15 +43,13 @@ class AutoDefrag implements Feature, SpaceMember {
       this.client.close();
     },
   };
-  private readonly context: AttachContext;
   private readonly member: MemberView;
   private readonly policy: SpacePolicy;
   private readonly client: PeerClient;
   private readonly stopping = new AbortController();
 
-  constructor(context: AttachContext) {
+  constructor(private readonly context: AttachContext) {
     const { config, log, handle } = context;
-    this.context = context;
     this.member = handle.view;
     this.policy = new SpacePolicy(this, milliseconds(config.emergencyCompactionRetention), log);
     this.client = new PeerClient(peerDialOptions(config, log));

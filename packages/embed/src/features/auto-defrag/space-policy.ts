@@ -57,9 +57,6 @@ const SAMPLES_PER_RETENTION = 10;
 const ALARM_REMAINS = "NOSPACE alarm remains active";
 
 export class SpacePolicy {
-  private readonly member: SpaceMember;
-  private readonly retentionMs: number;
-  private readonly logger: Logger;
   /** Oldest first. At most the first one is older than the retention. */
   private readonly samples: { readonly atMs: number; readonly revision: number }[] = [];
   private readonly warnedAtMs = new Map<string, number>();
@@ -68,11 +65,11 @@ export class SpacePolicy {
   private lastRun = { endMs: Number.NEGATIVE_INFINITY, pauseMs: 0, compactRevision: 0 };
 
   /** A `retentionMs` of 0 disables emergency compaction. */
-  constructor(member: SpaceMember, retentionMs: number, logger: Logger) {
-    this.member = member;
-    this.retentionMs = retentionMs;
-    this.logger = logger;
-  }
+  constructor(
+    private readonly member: SpaceMember,
+    private readonly retentionMs: number,
+    private readonly logger: Logger,
+  ) {}
 
   report(): SpaceReport {
     const { isDefragmenting, alarms, bytes, quotaBytes } = this.member.state();

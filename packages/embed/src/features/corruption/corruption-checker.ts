@@ -42,15 +42,13 @@ const INITIAL_WARNINGS = new Map<string, string>([
 ]);
 
 export class CorruptionChecker {
-  private readonly member: CheckedMember;
-  private readonly logger: Logger;
   /** The newest compaction on whose hash all members agreed. */
   private verifiedRevision = 0;
 
-  constructor(member: CheckedMember, logger: Logger) {
-    this.member = member;
-    this.logger = logger;
-  }
+  constructor(
+    private readonly member: CheckedMember,
+    private readonly logger: Logger,
+  ) {}
 
   // ---- at a restart -----------------------------------------------------------------------------
 

@@ -31,14 +31,12 @@ class CorruptionMonitor implements Feature {
       this.client.close();
     },
   };
-  private readonly context: AttachContext;
   private readonly client: PeerClient;
   private readonly stopping = new AbortController();
 
-  constructor(context: AttachContext) {
+  constructor(private readonly context: AttachContext) {
     const { config, handle, clusterId, log } = context;
     const member = handle.view;
-    this.context = context;
     this.client = new PeerClient(peerDialOptions(config, log), { "X-Etcd-Cluster-ID": hex(clusterId) });
     this.checker = new CorruptionChecker(
       {

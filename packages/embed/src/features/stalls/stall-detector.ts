@@ -57,8 +57,6 @@ const UNRECORDED_SHARE = 0.25;
 const RUNNING_SHARE = 0.75;
 
 export class StallDetector {
-  private readonly limitMs: number;
-  private readonly clocks: LoopClocks;
   private startMs: number;
   private idleAtStartMs: number;
   private switchedAtMs: number;
@@ -69,9 +67,10 @@ export class StallDetector {
   private busySinceReadingMs = 0;
 
   /** A timer must wake the event loop at least every `limitMs`. */
-  constructor(limitMs: number, clocks: LoopClocks) {
-    this.limitMs = limitMs;
-    this.clocks = clocks;
+  constructor(
+    private readonly limitMs: number,
+    private readonly clocks: LoopClocks,
+  ) {
     this.startMs = clocks.nowMs();
     this.switchedAtMs = this.startMs;
     this.idleAtStartMs = clocks.idleMs();

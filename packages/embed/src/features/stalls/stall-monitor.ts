@@ -40,18 +40,16 @@ class Tally {
 class StallMonitor implements Feature {
   // The ticks end with the member, and a longer wait would look like a pause.
   readonly stop = { "before-storage": () => this.end() };
-  private readonly limitMs: number;
-  private readonly log: Logger;
   private readonly tallies = new Map(STALL_CAUSES.map((cause): [StallCause, Tally] => [cause, new Tally()]));
   private readonly collections: PerformanceEntry[] = [];
   private readonly observer = new PerformanceObserver((list) => this.onCollections(list.getEntries()));
   private ticker: Ticker | undefined;
   private next: NodeJS.Immediate | undefined;
 
-  constructor(limitMs: number, log: Logger) {
-    this.limitMs = limitMs;
-    this.log = log;
-  }
+  constructor(
+    private readonly limitMs: number,
+    private readonly log: Logger,
+  ) {}
 
   start(): void {
     const detector = new StallDetector(this.limitMs, {

@@ -17,11 +17,8 @@ export class ClientTable {
   private readonly rows = new Map<string, Row>();
   /** The request sizes of calls in flight, whose users may not be known yet. */
   private readonly pending = new Map<TracedCall, number>();
-  private readonly byConnection: boolean;
 
-  constructor(byConnection: boolean) {
-    this.byConnection = byConnection;
-  }
+  constructor(private readonly byConnection: boolean) {}
 
   onReceived(call: TracedCall, bytes: number): void {
     this.settle(call);

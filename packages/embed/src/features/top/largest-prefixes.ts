@@ -13,23 +13,14 @@ export class PrefixesRead implements Read {
   readonly tookLong = true;
   arrivedAtMs = 0;
   gone = false;
-  private readonly member: ServedMember;
-  private readonly request: Partial<PrefixesRequest>;
-  private readonly onResult: (response: PrefixesResponse) => void;
-  private readonly onError: (status: Status) => void;
   private scan: { readonly table: PrefixTable; readonly task: SpaceTask } | undefined;
 
   constructor(
-    member: ServedMember,
-    request: Partial<PrefixesRequest>,
-    onResult: (response: PrefixesResponse) => void,
-    onError: (status: Status) => void,
-  ) {
-    this.member = member;
-    this.request = request;
-    this.onResult = onResult;
-    this.onError = onError;
-  }
+    private readonly member: ServedMember,
+    private readonly request: Partial<PrefixesRequest>,
+    private readonly onResult: (response: PrefixesResponse) => void,
+    private readonly onError: (status: Status) => void,
+  ) {}
 
   run(turn: Parameters<Read["run"]>[0]): ReadProgress {
     if (this.scan === undefined) {

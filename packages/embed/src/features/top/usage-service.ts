@@ -75,7 +75,6 @@ function scanPrefixes(member: ServedMember, call: UnaryCall, request: PrefixesRe
 
 /** Is attached to the router only while a measurement runs. */
 class ClientMeter {
-  private readonly router: Router;
   private readonly tables = new Set<ClientTable>();
   private readonly meter: CallMeter = {
     onReceived: (call, bytes) => {
@@ -89,9 +88,7 @@ class ClientMeter {
     },
   };
 
-  constructor(router: Router) {
-    this.router = router;
-  }
+  constructor(private readonly router: Router) {}
 
   measure(member: ServedMember, call: UnaryCall, request: ClientsRequest): void {
     const table = new ClientTable(request.byConnection);

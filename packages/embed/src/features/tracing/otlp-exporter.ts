@@ -24,14 +24,12 @@ export interface ExporterOptions {
 }
 
 export class OtlpExporter {
-  private readonly options: ExporterOptions;
   private queue: Span[] = [];
   private dropped = 0;
   private timer: NodeJS.Timeout | undefined;
   private readonly channel: GrpcChannel;
 
-  constructor(options: ExporterOptions) {
-    this.options = options;
+  constructor(private readonly options: ExporterOptions) {
     this.channel = channelTo(options.address);
   }
 

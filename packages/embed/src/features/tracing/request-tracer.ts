@@ -26,11 +26,7 @@ export interface TracerOptions {
 }
 
 export class RequestTracer implements CallTracer {
-  private readonly options: TracerOptions;
-
-  constructor(options: TracerOptions) {
-    this.options = options;
-  }
+  constructor(private readonly options: TracerOptions) {}
 
   begin(call: TracedCall): CallSpan | undefined {
     const parent = parseTraceParent(call.metadata.get("traceparent"));
