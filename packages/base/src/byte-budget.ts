@@ -32,8 +32,9 @@ const ANONYMOUS_ALLOWANCE_BYTES = 65_536;
 /** Up to this share of the budget, anonymous connections are evicted only by their score. */
 const ANONYMOUS_SHARE = 1 / 16;
 /**
- * A fair choice searches all anonymous connections, and a few bytes of input can demand another. So
- * among very many, the connection that exceeds a limit mostly loses its own memory.
+ * A fair choice searches all anonymous connections, and a few bytes of input can cause another
+ * search. So after a search, one eviction for every this many connections skips it, and takes
+ * memory from the connection that exceeded the limit.
  */
 const CONNECTIONS_SEARCHED_PER_EVICTION = 64;
 /** Up to this share of the budget, other members are never evicted. */
@@ -58,7 +59,7 @@ export class ByteBudget {
   takenBytes = 0;
   /** Number of calls that were failed and of accounts that were cut off; for metrics. */
   cutOffs = 0;
-  /** In the order of their arrival. */
+  /** The anonymous connections, in the order of their arrival. */
   readonly anonymous = new Set<ByteOwner>();
   anonymousBytes = 0;
   /** The part of `anonymousBytes` that counts toward {@link ANONYMOUS_BYTES_MAX}. */
@@ -101,10 +102,13 @@ export class ByteBudget {
   /** Called by accounts that have taken memory. `taker` is the owner of that account. */
   relieve(taker: ByteOwner | undefined): void {
     if (this.excessBytes <= ANONYMOUS_BYTES_MAX && this.heldBytes <= this.bytesMax) return;
-    if (taker?.precedence === "anonymous" && taker.excessBytes > 0 && --this.untilSearch > 0) {
-      this.cutOffs++;
-      this.onEviction(taker.host);
-      taker.shedExcess();
+    if (taker?.precedence === "anonymous" && taker.excessBytes > 0) {
+      this.untilSearch--;
+      if (this.untilSearch > 0) {
+        this.cutOffs++;
+        this.onEviction(taker.host);
+        taker.shedExcess();
+      }
     }
     if (this.excessBytes > ANONYMOUS_BYTES_MAX)
       this.evictAnonymous(
@@ -147,7 +151,7 @@ export class ByteBudget {
       .filter(({ weight }) => weight > 0)
       .reverse()
       .sort(lighterFirst);
-    // Each weight becomes the total that its address has left when the connection is next.
+    // Each weight becomes the sum of itself and the lighter connections of its address.
     const totals = new Map<string, number>();
     for (const candidate of candidates) {
       candidate.weight += totals.get(candidate.owner.host) ?? 0;

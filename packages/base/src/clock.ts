@@ -11,7 +11,7 @@ export interface Clock {
   afterTurn(then: () => void): void;
 }
 
-/** No time passes on it. */
+/** A clock on which no time passes. */
 export const FROZEN_CLOCK: Clock = {
   nowMs: () => 0,
   turnMs: () => 0,

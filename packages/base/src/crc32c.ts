@@ -9,7 +9,7 @@
 import { FOLD_BYTES_MAX, type Fold, maybeCreateFold } from "./crc32c-fold.ts";
 
 const FOLD_BYTES_MIN = 768;
-/** Created by the first long input. */
+/** The first long input creates the fold. It is null if the runtime cannot provide one. */
 let fold: Fold | null | undefined;
 
 const POLYNOMIAL = 0x82f63b78;

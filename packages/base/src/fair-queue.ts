@@ -1,10 +1,10 @@
 /**
- * Items that wait, in a queue for each key. The keys take turns, so that one with thousands of
- * items does not hold up the others.
+ * Items that wait, in a queue for each key. The keys are served round-robin, so that one with
+ * thousands of items does not hold up the others.
  */
 export class FairQueue<Key, Item> {
   length = 0;
-  /** The first key has the next turn. */
+  /** The first key is served next. */
   private readonly queues = new Map<Key, Item[]>();
 
   lengthOf(key: Key): number {

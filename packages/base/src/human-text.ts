@@ -39,7 +39,7 @@ export function formatDuration(nanoseconds: number): string {
   return minutes > 0 ? `${sign}${minutes}m${seconds}` : `${sign}${seconds}`;
 }
 
-/** The same for milliseconds. */
+/** Like {@link formatDuration}, for milliseconds. */
 export function formatMilliseconds(milliseconds: number): string {
   return formatDuration(Math.round(milliseconds * MILLISECOND));
 }

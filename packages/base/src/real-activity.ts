@@ -5,7 +5,10 @@
  * Nothing here reads a clock, and nothing may depend on it, so the deterministic core uses it too.
  */
 
-/** A call has this shape. Both fields reach the log, so a client must not choose their text. */
+/**
+ * A piece of work. A gRPC call has this shape. Both fields reach the log, so a client must not
+ * choose their text.
+ */
 export interface Activity {
   /** A registered method or route, or the name of a task. Missing for work on a connection. */
   readonly path?: string | undefined;

@@ -4,14 +4,14 @@ import { totalmem } from "node:os";
 
 const MEGABYTE = 1024 * 1024;
 /**
- * For the program, database pages, data on its way to the disk, keys, and garbage that is not
- * collected yet.
+ * Memory that is not available for values: it holds the program, database pages, data on its way to
+ * the disk, keys, and garbage that is not collected yet.
  */
 const MEMORY_BESIDES_BYTES = 384 * MEGABYTE;
 const VALUE_BYTES_MIN = 32 * MEGABYTE;
 /**
- * The default quota, so a database within it stays in memory. Beyond it, the kernel's cache of the
- * file serves values without a second copy, and gives way to other processes.
+ * This equals the default quota, so a database within the quota stays in memory. Beyond it, the
+ * kernel's cache of the file serves values without a second copy, and gives way to other processes.
  */
 const VALUE_BYTES_MAX = 2048 * MEGABYTE;
 
@@ -27,7 +27,7 @@ export function valueBytesOf(megabytes: number, memoryBytes: number): number {
   );
 }
 
-/** Node and its threads, before the member holds any data. */
+/** The memory of Node and its threads, before the member holds any data. */
 const RUNTIME_BYTES = 112 * MEGABYTE;
 
 /** The limit in bytes of each cache and write buffer: 2 MiB of 128 MiB, and 256 MiB at most. */

@@ -37,7 +37,9 @@ export function closeNativeGate(gate: Int32Array): void {
   Atomics.store(gate, CLOSED, 1);
   for (;;) {
     const inside = Atomics.load(gate, INSIDE);
-    if (inside === 0 || Atomics.wait(gate, INSIDE, inside, CLOSE_TIMEOUT_MS) === "timed-out") return;
+    if (inside === 0) return;
+    const outcome = Atomics.wait(gate, INSIDE, inside, CLOSE_TIMEOUT_MS);
+    if (outcome === "timed-out") return;
   }
 }
 

@@ -11,7 +11,7 @@ import { throughNativeGate } from "./real-native-gate.ts";
 import { closeDescriptor, duplicate } from "./real-system-calls.ts";
 
 const TABLE_KEY = "etcd-ts.shared-descriptors";
-/** One for each listening address, and for each WAL segment that is locked at the start. */
+/** A slot is needed for each listening address, and for each WAL segment locked at the start. */
 const TABLE_SLOTS = 16_384;
 const FREE = -1;
 
@@ -33,7 +33,8 @@ export function closeDescriptorTable(table: Int32Array): void {
 export function shareDescriptor(descriptor: number): number {
   return throughNativeGate(() => {
     const shared = duplicate(descriptor);
-    if (replaceSlot(FREE, shared)) return shared;
+    const isRecorded = replaceSlot(FREE, shared);
+    if (isRecorded) return shared;
     closeDescriptor(shared);
     throw Object.assign(new Error("too many shared descriptors"), { code: "EMFILE" });
   });

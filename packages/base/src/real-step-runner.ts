@@ -32,7 +32,8 @@ export class StepRunner extends TimeSlice {
   private readonly steps: SliceScheduler<Step> = new SliceScheduler(
     this,
     (step) => {
-      if (this.time(() => this.run(step))) this.steps.add(step);
+      const hasMore = this.time(() => this.run(step));
+      if (hasMore) this.steps.add(step);
     },
     () => this.schedule(),
   );

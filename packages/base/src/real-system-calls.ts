@@ -34,7 +34,7 @@ const NOTIFY_IN_THREAD = 2;
 const MALLOC_TRIM_THRESHOLD = -1;
 const MALLOC_MMAP_THRESHOLD = -3;
 
-/** Another open file has the lock. */
+/** The error codes which mean that another open file has the lock. */
 const TAKEN = new Set(["EAGAIN", "EACCES"]);
 
 interface Koffi {

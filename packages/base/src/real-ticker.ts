@@ -7,7 +7,7 @@
  * idle member costs.
  */
 
-/** Number of ticks. An election timeout has many more. */
+/** At most this many missed ticks are made up for. An election timeout has many more. */
 const CATCH_UP_TICKS_MAX = 3;
 
 export interface Ticker {

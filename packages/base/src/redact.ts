@@ -4,9 +4,12 @@ const REDACTED = "xxxxx";
 
 /** Also matches misspelled flags, and those of an application that embeds a member. */
 const SECRET_FLAG = /^(--?[^=]*(?:passw|secret|credential)[^=]*)(=.*)?$/is;
-/** It is easily mistaken for the public key. */
+/** A private key of age is easily mistaken for the public key, and passed in its place. */
 const AGE_PRIVATE_KEY = /AGE-SECRET-KEY-\w+/gi;
-/** Tokens and keys are secret only among unknown names: our own are cluster names and paths. */
+/**
+ * Applies only to unknown variables. Our own settings with "token" or "key" in their names hold
+ * cluster names and paths, which are not secret.
+ */
 const SECRET_VARIABLE = /passw|secret|credential|token|key$/i;
 /**
  * The user information of a URL. A password may contain slashes, unless it looks like a port. The

@@ -7,7 +7,7 @@ import { nowMs } from "./runtime/timers.ts";
 
 const channel = tracingChannel<unknown, CallTrace>("etcd-ts:call");
 const EVENTS = [channel.start, channel.end, channel.asyncStart, channel.asyncEnd, channel.error];
-/** Anything else would make the transport fail the call. */
+/** The valid values of a trace header. Any other would make the transport fail the call. */
 const HEADER_VALUE = /^[!-~][ -~]{0,511}$/;
 
 export const CALL_TRACER: CallTracer = {

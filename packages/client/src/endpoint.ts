@@ -6,7 +6,7 @@ import { clientTlsOptions, proxyFor } from "@etcd-ts/transport";
 
 /** How endpoints are reached. */
 export interface Transport {
-  /** For endpoints without a scheme. */
+  /** Whether endpoints without a scheme use TLS. */
   readonly tlsByDefault?: boolean;
   readonly tls?: ConnectionOptions;
   readonly channel?: Partial<Omit<ChannelOptions, "address" | "tls">>;
@@ -35,7 +35,7 @@ export function channelTo(
   const proxy = "host" in address ? proxyFor(address.host, address.port, process.env) : undefined;
   return new GrpcChannel({
     proxy,
-    // It is never sent, but it names the endpoint in reports.
+    // The authority is never sent, but it names the endpoint in reports.
     ...("fault" in address && { authority: rest }),
     ...channel,
     address,
@@ -43,7 +43,7 @@ export function channelTo(
   });
 }
 
-/** The faults have Go's texts, which people search for. */
+/** Parses an address. The errors have Go's texts, because people search for those. */
 function hostAndPort(text: string): ChannelOptions["address"] {
   if (text === "") return { fault: "missing address" };
   const match = /^(?:\[([^\]]*)\]|([^:]*)):([^:]*)$/.exec(text);

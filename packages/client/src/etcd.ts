@@ -214,7 +214,10 @@ export async function verifyConnection(etcd: Etcd): Promise<Etcd> {
   }
 }
 
-/** The configured endpoints stay, because advertised URLs may be unreachable from here. */
+/**
+ * Adds the members' advertised URLs. The configured endpoints stay, because those URLs may be
+ * unreachable from here.
+ */
 async function discoverEndpoints(etcd: Etcd, intervalMs: number): Promise<void> {
   const { pool, closed } = etcd.keyspace.client;
   const configured = pool.endpoints;

@@ -24,9 +24,11 @@ const API = new URL("api", location.href).href;
 export const ANY_MEMBER = "any";
 const UNRESTRICTED = { isRoot: true, readable: [EVERYTHING], writable: [EVERYTHING] };
 const HEARTBEAT_MS = 1000;
-/** The library would repeat a call that fails for lack of a leader, and so hide that. */
+/**
+ * A heartbeat is a single attempt, because the client's retries would hide the lack of a leader.
+ */
 const HEARTBEAT_CALL = { timeoutMs: 4000, isSingleAttempt: true };
-/** Generous, because the heartbeat reports a member that does not respond. */
+/** The timeout can be long, because the heartbeat reports a member that does not respond. */
 const TIMEOUT_MS = 60_000;
 
 export const state = signal<"connecting" | "online" | "offline" | "no-leader" | "signed-out" | "expired">(
@@ -34,7 +36,7 @@ export const state = signal<"connecting" | "online" | "offline" | "no-leader" | 
 );
 /** Why the state is "offline", such as a certificate that etcdctl does not trust. */
 export const offlineReason = signal("");
-/** Whether the current heartbeat has taken so long that "online" is in doubt. */
+/** Whether the current heartbeat has taken so long that "online" may no longer be true. */
 export const isLate = signal(false);
 /** When the state was last known to be "online". */
 export const onlineAtMs = signal<number | undefined>(undefined);
@@ -164,7 +166,7 @@ async function getPage(endpoint: string, path: string, abort: AbortSignal) {
 
 function newClient(credentials?: Credentials) {
   const channel = (endpoint: string) => gateway({ fetch: (url, init) => send(endpoint, url, init) })(API);
-  // The member's own limit decides.
+  // The client's limit is out of reach, so that the member's own limit decides.
   const maxRequestBytes = 2 ** 30;
   return createClient({
     endpoints: ANY_MEMBER,
@@ -202,7 +204,7 @@ async function openSession(): Promise<string> {
   return user;
 }
 
-/** Reading roles needs a quorum, so this avoids it where it can. */
+/** Finds the user's permissions. Reading roles needs a quorum, so it is avoided where possible. */
 async function identify(user: string): Promise<Identity> {
   try {
     await probe();
@@ -242,7 +244,10 @@ async function heartbeat(): Promise<void> {
   state.value = "online";
 }
 
-/** Needs no quorum. After a failure, the last list stays: it leads to the other consoles. */
+/**
+ * Updates the members, which needs no quorum. After a failure, the last list stays, because it has
+ * the links to the other consoles.
+ */
 async function listMembers(): Promise<void> {
   const list = await etcd.raw.cluster.memberList({}, HEARTBEAT_CALL).catch(() => undefined);
   if (list === undefined) return;

@@ -56,7 +56,7 @@ export async function loopbackConsole(
     exchange.respond(200, [JSON_TYPE], JSON.stringify({ secret, user: options.user }));
   };
   const routes = new Routes();
-  // Any port, because an SSH tunnel can change it.
+  // Any port is accepted, because an SSH tunnel can change it.
   routes.add(
     ROOT_PATH,
     site(({ host }) => /^(127\.0\.0\.1|localhost)(:\d+)?$/.test(host), api),

@@ -10,7 +10,9 @@ import { type Exchange, type Handler, NO_SNIFF, onlyGet, respondWithError } from
 
 export const ROOT_PATH = "/console/";
 const API_PATH = "/console/api";
-/** Beside the bundle that contains this module. All files are compressed with gzip. */
+/**
+ * The page's files are beside the bundle that contains this module. All are compressed with gzip.
+ */
 const DIRECTORY = new URL("./console/", import.meta.url);
 /** These replace the CORS headers of the client port. */
 const HEADERS: readonly [string, string][] = [

@@ -13,7 +13,7 @@ import { startUp } from "./config/start-up.ts";
 import { tuneRuntime } from "./runtime.ts";
 import { summaryText } from "./terminal.ts";
 
-/** By then the threads have started, and the code for the first requests is compiled. */
+/** After this time, the threads have started, and the code for the first requests is compiled. */
 const WARM_UP_MS = 500;
 
 ignoreSignals();

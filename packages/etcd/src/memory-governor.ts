@@ -13,11 +13,11 @@ const STARVED_RATIO = 4;
 export const CHECK_INTERVAL_MS = 2000;
 /** A burst has ended after this time. */
 const QUIET_MS = 5000;
-/** Memory is returned a few times at that interval, and then at this one. */
+/** Memory is returned a few times at intervals of `QUIET_MS`, and then at this interval. */
 const SETTLED_MS = 30_000;
 /** The growth of resident memory after which garbage is collected. */
 const GROWTH_BYTES = 16 * MEBIBYTE;
-/** What a start adds to it, mostly for threads. */
+/** How much a start adds to the resident memory, mostly for threads. */
 const START_BYTES = 32 * MEBIBYTE;
 /** A collection stops the loop for 1 to 2 ms per mebibyte. Larger heaps are left to V8. */
 const OLD_HEAP_BYTES_MAX = 64 * MEBIBYTE;

@@ -50,7 +50,10 @@ export function tuneRuntime(): () => void {
   };
 }
 
-/** Without mapped files, which the kernel evicts near the limit and which would hide growth. */
+/**
+ * The resident memory without mapped files. The kernel evicts those near the limit, so they would
+ * hide growth.
+ */
 function residentBytes(): number {
   try {
     if (process.platform !== "linux") return process.memoryUsage.rss();

@@ -194,7 +194,7 @@ export interface GatewayRoute {
   readonly response: MessagePlan;
 }
 
-/** By HTTP path. */
+/** Returns the routes by HTTP path. */
 function gatewayRoutes(): ReadonlyMap<string, GatewayRoute> {
   const routes = new Map<string, GatewayRoute>();
   for (const service of allServices) {

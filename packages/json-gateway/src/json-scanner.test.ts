@@ -20,13 +20,13 @@ function scan(text: string, chunkBytes = Number.POSITIVE_INFINITY) {
   );
   const bytes = Buffer.from(text);
   let end = 0;
-  while (end < bytes.length && !scanner.isWhole && scanner.mistake === undefined) {
+  while (end < bytes.length && !scanner.isWhole && scanner.syntaxError === undefined) {
     const chunk = Buffer.from(bytes.subarray(end, end + chunkBytes));
     end += scanner.read(chunk, 0);
   }
-  const { mistake } = scanner;
-  if (mistake === undefined) scanner.end();
-  const state = mistake ?? (scanner.isWhole ? "whole" : scanner.isEmpty ? "empty" : "cut off");
+  const { syntaxError } = scanner;
+  if (syntaxError === undefined) scanner.end();
+  const state = syntaxError ?? (scanner.isWhole ? "whole" : scanner.isEmpty ? "empty" : "cut off");
   return { state, end, events };
 }
 
@@ -74,7 +74,7 @@ test("JSON syntax errors are reported with upstream's texts", () => {
     "1ex": "invalid character 'x' in exponent of numeric literal",
     "\ufeff{}": "invalid character 'ï' looking for beginning of value",
   };
-  for (const [text, mistake] of Object.entries(cases)) assert.equal(scan(text).state, mistake);
+  for (const [text, syntaxError] of Object.entries(cases)) assert.equal(scan(text).state, syntaxError);
 });
 
 test("JSON nesting is limited, and scanned without recursion", () => {

@@ -64,7 +64,7 @@ const SHORT_ESCAPES = new Set([QUOTE, BACKSLASH, 0x2f, 0x62, 0x66, 0x6e, 0x72, 0
 
 export class JsonScanner {
   /** Why the bytes are not valid JSON. */
-  mistake: string | undefined;
+  syntaxError: string | undefined;
   private next = VALUE;
   /** The open brackets, outermost first. True for an object. */
   private readonly open: boolean[] = [];
@@ -306,7 +306,8 @@ export class JsonScanner {
   }
 
   /**
-   * Passes the digits that follow. One step for each would hold up others when there are millions.
+   * Skips a run of digits in one loop. A step for each digit would delay other clients when there
+   * are millions.
    */
   private passDigits(): void {
     const { bytes } = this;
@@ -316,7 +317,7 @@ export class JsonScanner {
   }
 
   private fail(where: string): void {
-    this.mistake = `invalid character ${quotedByte(this.bytes[this.at]!)} ${where}`;
+    this.syntaxError = `invalid character ${quotedByte(this.bytes[this.at]!)} ${where}`;
     this.next = MALFORMED;
   }
 }

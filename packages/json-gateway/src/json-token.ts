@@ -20,12 +20,12 @@ declare global {
 export type TokenKind = "{" | "[" | "string" | "number" | "true" | "false" | "null";
 
 const FIRST_COPY_BYTES = 1024;
-/** The padding of base64 and the closing quote. */
+/** How much of a long token's end is kept: the padding of base64 and the closing quote. */
 const TAIL_CHARACTERS = 3;
 const LONE_SURROGATE = /[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[\udc00-\udfff]/;
 const NOTHING = Buffer.alloc(0);
 
-/** Both start at 1. A column is a character. */
+/** A position in the text. Line and column start at 1, and columns count characters. */
 export interface TextPosition {
   readonly line: number;
   readonly column: number;
@@ -33,10 +33,10 @@ export interface TextPosition {
 
 export class JsonToken implements TextPosition {
   kind: TokenKind = "null";
-  /** The place where it begins. */
+  /** The position at which the token begins. */
   line = 1;
   column = 1;
-  /** In bytes, including quotes and escapes. */
+  /** The token's length in bytes, including quotes and escapes. */
   length = 0;
   isAscii = true;
   /** By how much its escapes are longer than their ASCII characters. */
@@ -54,7 +54,7 @@ export class JsonToken implements TextPosition {
 
   constructor(private readonly stringBytesMax: number) {}
 
-  /** Size of its own memory. */
+  /** The size of the token's copy, if it has one. */
   get heldBytes(): number {
     return this.copy.length;
   }

@@ -112,19 +112,21 @@ export class JsonWriter {
   private proceed(): void {
     if (this.awaitsTurn || this.awaitsClient) return;
     const { scheduler } = this.parts;
-    if (scheduler.mustWait(this.heldBytes) || scheduler.time(() => this.step())) this.waitForTurn();
+    if (scheduler.mustWait(this.heldBytes)) return this.waitForTurn();
+    const hasMore = scheduler.time(() => this.step());
+    if (hasMore) this.waitForTurn();
   }
 
   private waitForTurn(): void {
     this.awaitsTurn = true;
-    this.parts.scheduler.add(this.stepInTurn);
+    this.parts.scheduler.add(this.scheduledStep);
   }
 
   private get hasMore(): boolean {
     return !this.isOver && (this.waiting.length > 0 || this.lastWord !== undefined);
   }
 
-  private readonly stepInTurn = (): boolean => {
+  private readonly scheduledStep = (): boolean => {
     this.awaitsTurn = this.step();
     this.account();
     this.target.onCapacity();

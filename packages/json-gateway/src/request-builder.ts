@@ -40,7 +40,7 @@ interface WrappedContext {
 export class RequestBuilder implements TokenListener {
   readonly message: WireMessage;
   /** The client's error if the request does not match its message type. */
-  misfit: string | undefined;
+  schemaError: string | undefined;
   private readonly contexts: Context[] = [];
   /** The field whose value comes next. Undefined if the value is ignored. */
   private member: FieldPlan | undefined;
@@ -83,7 +83,7 @@ export class RequestBuilder implements TokenListener {
 
   onClose(): void {
     if (this.skippedDepth > 0) this.skippedDepth--;
-    else if (this.misfit === undefined) this.closeContext(this.contexts.pop()!);
+    else if (this.schemaError === undefined) this.closeContext(this.contexts.pop()!);
   }
 
   onScalar(): void {
@@ -99,11 +99,11 @@ export class RequestBuilder implements TokenListener {
   }
 
   onTextFault(reason: string): void {
-    if (this.misfit === undefined) this.rejectSyntax(reason);
+    if (this.schemaError === undefined) this.rejectSyntax(reason);
   }
 
   private get isOverlooked(): boolean {
-    return this.skippedDepth > 0 || this.misfit !== undefined;
+    return this.skippedDepth > 0 || this.schemaError !== undefined;
   }
 
   // ---- objects and lists ------------------------------------------------------------------------
@@ -251,11 +251,11 @@ export class RequestBuilder implements TokenListener {
 
   private rejectSyntax(reason: string): void {
     const { line, column } = this.token;
-    this.misfit = `proto: syntax error (line ${line}:${column}): ${reason}`;
+    this.schemaError = `proto: syntax error (line ${line}:${column}): ${reason}`;
   }
 
   private reject(reason: string, { line, column }: TextPosition): void {
-    this.misfit = `proto: (line ${line}:${column}): ${reason}`;
+    this.schemaError = `proto: (line ${line}:${column}): ${reason}`;
   }
 }
 

@@ -73,8 +73,8 @@ export class RequestReader {
   private scan(bytes: Buffer, from: number): number {
     const to = this.scanner.read(bytes, from);
     this.jsonBytes += to - from;
-    const { mistake, isWhole } = this.scanner;
-    if (mistake !== undefined) this.outcome = rejected(badRequest(mistake));
+    const { syntaxError, isWhole } = this.scanner;
+    if (syntaxError !== undefined) this.outcome = rejected(badRequest(syntaxError));
     else if (isWhole) this.outcome = this.whole();
     else if (this.jsonBytes > this.messageBytesMax * JSON_BYTES_FACTOR) this.outcome = this.endless();
     return to;
@@ -93,8 +93,8 @@ export class RequestReader {
   }
 
   private whole(): RequestOutcome {
-    const { misfit, message } = this.builder;
-    if (misfit !== undefined) return rejected(badRequest(misfit));
+    const { schemaError, message } = this.builder;
+    if (schemaError !== undefined) return rejected(badRequest(schemaError));
     if (message.isTooLarge) return rejected(this.tooLarge(message.size));
     return { kind: "request", message: message.finish() };
   }

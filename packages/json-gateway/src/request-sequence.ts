@@ -76,11 +76,12 @@ export class RequestSequence {
   proceed(): void {
     if (this.awaitsTurn || this.isOver) return;
     const { scheduler } = this;
-    this.awaitsTurn = scheduler.mustWait(this.waitingBytes) || scheduler.time(() => this.step());
-    if (this.awaitsTurn) scheduler.add(this.stepInTurn);
+    if (scheduler.mustWait(this.waitingBytes)) this.awaitsTurn = true;
+    else this.awaitsTurn = scheduler.time(() => this.step());
+    if (this.awaitsTurn) scheduler.add(this.scheduledStep);
   }
 
-  private readonly stepInTurn = (): boolean => {
+  private readonly scheduledStep = (): boolean => {
     this.awaitsTurn = !this.isOver && this.step();
     return this.awaitsTurn;
   };

@@ -104,7 +104,10 @@ export class FdOutput implements LogOutput {
 export function drainOutputs(): void {
   const pause = new Int32Array(new SharedArrayBuffer(4));
   for (let tries = 0; tries < LAST_TRIES && behind.size > 0; tries++) {
-    for (const output of behind) if (output.drain()) behind.delete(output);
+    for (const output of behind) {
+      const isDrained = output.drain();
+      if (isDrained) behind.delete(output);
+    }
     if (behind.size > 0) Atomics.wait(pause, 0, 0, LAST_PAUSE_MS);
   }
 }

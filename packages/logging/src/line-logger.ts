@@ -100,7 +100,8 @@ class LogCore {
     const levelRank = rank(level);
     if (levelRank < this.least) return;
     const now = this.now();
-    if (!this.sampler.admits(levelRank, message, now)) return;
+    const isAdmitted = this.sampler.admits(levelRank, message, now);
+    if (!isAdmitted) return;
     const time = this.timestamps.show(now);
     // Configured URLs appear in many lines, and in the errors that those quote.
     const line = redactUrls(

@@ -41,11 +41,11 @@ export class Timestamps {
 
   show(micros: number): string {
     const second = Math.floor(micros / 1e6);
-    if (second !== this.second) this.turnTo(second);
+    if (second !== this.second) this.cacheSecond(second);
     return `${this.head}.${String(micros - second * 1e6).padStart(6, "0")}${this.zone}`;
   }
 
-  private turnTo(second: number): void {
+  private cacheSecond(second: number): void {
     const offset = this.offsetMinutes(second);
     const local = new Date((second + offset * 60) * 1000).toISOString();
     this.second = second;

@@ -7,11 +7,11 @@ import { KVService } from "./gen/services.ts";
 import type { Method } from "./service.ts";
 import { Reader, withReader } from "./wire/reader.ts";
 
-/** For a request other than a txn. Each item of a list counts as a field. */
+/** The limit on fields in a request other than a txn. Each item of a list counts as a field. */
 export const REQUEST_FIELDS_MAX = 1000;
 /** Enough for 64 nested txns with 64 comparisons and 64 writes each. */
 export const TXN_OPS_IN_TOTAL_MAX = 10_000;
-/** A range with all of its options has 15, with the two that enclose it. */
+/** A range with all of its options has 15 fields, including the two that enclose it. */
 export const FIELDS_PER_TXN_OP = 16;
 
 /**

@@ -19,7 +19,10 @@ export interface Codec<T> {
   encode(message: T): Uint8Array;
 }
 
-/** It does not refer to the plain `decode` and `encode` functions, so bundles omit unused ones. */
+/**
+ * Builds a codec without referring to the plain `decode` and `encode` functions, so that bundles
+ * can omit unused ones.
+ */
 export function defineCodec<T>(
   typeName: string,
   create: Codec<T>["create"],

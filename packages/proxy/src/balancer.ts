@@ -1,7 +1,7 @@
 /**
- * Sends encoded unary calls to the healthy endpoints in turn. Health comes from the probes of the
- * client's `MemberMonitor`, so a client cannot steer the calls of others with its deadlines or
- * errors.
+ * Sends encoded unary calls to the healthy endpoints, round-robin. Health comes from the
+ * probes of the client's `MemberMonitor`, so a client cannot steer the calls of others with its
+ * deadlines or errors.
  *
  * A call waits for a connection until its deadline. Once sent, it is repeated only if it is a read
  * or a learner has rejected it, and at most once for each endpoint: clients have their own retries,
@@ -34,7 +34,7 @@ export class Balancer {
   private healthy: readonly string[] = [];
   /** The endpoints that `healthy` is a subset of. */
   private known: readonly string[] = [];
-  private turn = 0;
+  private cursor = 0;
 
   constructor(readonly pool: RpcClient["pool"]) {}
 
@@ -48,8 +48,8 @@ export class Balancer {
     const hasChoice = healthy.length > 1 || (healthy.length === 1 && healthy[0] !== previous);
     const endpoints = hasChoice ? healthy : this.pool.endpoints;
     if (previous !== undefined) return endpoints[(endpoints.indexOf(previous) + 1) % endpoints.length]!;
-    this.turn = (this.turn + 1) % endpoints.length;
-    return endpoints[this.turn]!;
+    this.cursor = (this.cursor + 1) % endpoints.length;
+    return endpoints[this.cursor]!;
   }
 
   /** `client` owns the pool. `onUnhealthy` is called when an endpoint fails while others serve. */
@@ -104,7 +104,8 @@ export class BalancedCall implements ChannelListener {
     if (code === Code.OK && this.message !== undefined) return this.resolve(this.message);
     const error = new RequestError({ code: (code as Code) || Code.Internal, message: text }, isUnsent);
     if (isMemberFault(error) && !isUnsent && text !== MOVED.text) this.balancer.pool.suspect(this.endpoint!);
-    // Not from within the callback of a channel, which may be closing its connection.
+    // The retry is deferred, since this runs in the callback of a channel that may be closing its
+    // connection.
     if (this.mayRetry(error)) setImmediate(() => this.send());
     else this.reject(error);
   }

@@ -25,7 +25,7 @@ import type { RangeCache } from "./range-cache.ts";
 
 const { range, rangeStream } = KVService.methods;
 
-/** These methods can change the result of a read, but their requests do not say of which. */
+/** These methods can change the result of a read, but their requests do not say which reads. */
 const CLEARS_CACHE = /^(Compact|LeaseRevoke|AuthEnable|Lock|Unlock|Campaign|Proclaim|Resign)$/;
 
 const BYTES: Codec<Uint8Array> = {
@@ -74,7 +74,8 @@ export class Forwarder {
     const { forward, cache, ordering } = this.parts;
     const { isAnonymous, metadata } = callerOf(call);
     const mayCache = method === range && isAnonymous && !metadata.hasleader && ordering === undefined;
-    // Without an await, so that the engine holds back the requests of a client that does not read.
+    // A cache hit is served without an await, so that the engine holds back the requests of a
+    // client that does not read.
     const cached = mayCache ? cache.get(bytes) : undefined;
     if (cached !== undefined) return call.respondParts([cached]);
     try {
@@ -89,8 +90,9 @@ export class Forwarder {
   }
 
   /**
-   * Follows errors too, because the write may have been applied. Follows uncached reads, because a
-   * cached response must not be older than one that a client has already seen.
+   * Drops the cached ranges that a request names. This is done after errors too, because the write
+   * may have been applied. It is also done after uncached reads, because a cached response must not
+   * be older than one that a client has already seen.
    */
   private invalidate(method: Method, bytes: Uint8Array): void {
     const { cache } = this.parts;
@@ -111,7 +113,8 @@ export class Forwarder {
     const { client, namespace, ordering } = this.parts;
     const read = method === rangeStream && (namespace || ordering) && decodeClientRequest(range, bytes);
     if (read) namespace?.prefixRequest(read);
-    // Chunks that have been sent cannot be retried.
+    // The read is made linearizable, since a stale stream could not be retried once chunks are
+    // sent.
     if (read && ordering) read.serializable = false;
     const request = read || decodeClientRequest(method, bytes);
     const stream = client.stream(

@@ -41,7 +41,7 @@ import { listProxies, register } from "./registration.ts";
 import { WatchGroups } from "./watch-group.ts";
 import { WatchStream } from "./watch-stream.ts";
 
-/** As in grpc-go. Members disconnect clients that ping much more often. */
+/** The minimum is that of grpc-go. Members disconnect clients that ping much more often. */
 const PING_INTERVAL_MS_MIN = 10_000;
 /** clientv3's value for `--max-send-bytes=0`. */
 const DEFAULT_SEND_BYTES = 2 * 1024 * 1024;
@@ -114,7 +114,7 @@ async function createClients(flags: GrpcProxyFlags, transport: Transport, logger
   if (endpoints.length === 0) throw new Error("etcdclient: no available endpoints");
   const connect = () => new Client({ endpoints, transport, maxRequestBytes: sendBytesMax(flags) });
   const [unary, watches, streams] = [connect(), connect(), connect()];
-  // Proxies share one list of endpoints. Their watches do not all load the first one.
+  // All proxies have the same list of endpoints. A random start spreads their watches over it.
   for (const { pool } of [watches, streams]) pool.startAtRandom();
   const intervalMs = timerMs(flags["endpoints-auto-sync-interval"]);
   const usesTls = endpoints.some((it) => splitEndpoint(it, transport.tlsByDefault ?? false)[0].endsWith("s"));

@@ -6,7 +6,7 @@
 
 import type { WatchResponse } from "@etcd-ts/proto";
 
-/** As on a member, and far below the size at which clients reject a message. */
+/** The limit is that of a member, and far below the size at which clients reject a message. */
 const JOINED_BYTES_MAX = 32 * 1024;
 /** A member never sends more revisions than this in one response. */
 const JOINED_EVENTS_MAX = 1000;

@@ -50,7 +50,8 @@ export class KeepAlives {
             call.fail(Code.Unavailable, error.message);
           else failCall(call, error, { isStream: true });
         });
-        if (++pending >= STREAM_KEEP_ALIVES) call.pause();
+        pending++;
+        if (pending >= STREAM_KEEP_ALIVES) call.pause();
       },
       onHalfClose: () => void responded.then(() => call.end()),
       onCancel() {},

@@ -14,7 +14,10 @@ const ATTEMPTS_MAX = 45;
 const BEHIND = "etcdclient: no cluster members have a revision higher than the previously received revision";
 
 export class Ordering {
-  /** 0 until a linearizable response has covered whatever was returned before a restart. */
+  /**
+   * The highest revision returned. It is 0 until a linearizable response has covered whatever the
+   * proxy returned before a restart.
+   */
   private revision = 0;
 
   observe(header: ResponseHeader | undefined): void {
@@ -46,7 +49,7 @@ export class Ordering {
   }
 }
 
-/** Such a request has no write, so it can be repeated. */
+/** A serializable request has no write, so it can be repeated. */
 function isSerializable(request: KvRequest): boolean {
   if ("key" in request) return "serializable" in request && request.serializable === true;
   return [...request.success, ...request.failure].every(

@@ -40,7 +40,9 @@ export class RangeCache {
   /** The response to an encoded request. */
   get(request: Uint8Array): Uint8Array | undefined {
     const response = this.size > 0 ? this.entries.get(keyString(request))?.response : undefined;
-    if (response === undefined || this.maybeExpire()) return undefined;
+    if (response === undefined) return undefined;
+    const hasExpired = this.maybeExpire();
+    if (hasExpired) return undefined;
     this.hits++;
     return response;
   }
@@ -53,13 +55,16 @@ export class RangeCache {
     const id = keyString(request);
     const entry = this.entries.get(id) ?? this.maybeAdd(id, range);
     const response = await pending;
-    if (entry && !entry.response && this.entries.get(id) === entry && this.maybeGrow(response.length))
-      entry.response = new Uint8Array(response); // A view would retain the socket's whole chunk.
+    if (!entry || entry.response || this.entries.get(id) !== entry) return response;
+    const fits = this.maybeGrow(response.length);
+    // The response is copied, since a view would retain the socket's whole chunk.
+    if (fits) entry.response = new Uint8Array(response);
     return response;
   }
 
   invalidate(ranges: readonly KeyRange[]): void {
-    if (this.maybeExpire() || ranges.length > INVALIDATED_RANGES_MAX) return this.clear();
+    const hasExpired = this.maybeExpire();
+    if (hasExpired || ranges.length > INVALIDATED_RANGES_MAX) return this.clear();
     for (const range of ranges) {
       const { lo, hi } = boundsOf(range);
       for (const key of range.rangeEnd?.length ? this.index.keys() : [lo, NO_END])
@@ -83,8 +88,10 @@ export class RangeCache {
   }
 
   private maybeAdd(id: string, range: KeyRange): Entry | undefined {
-    // The bounds are a second copy of the request.
-    if (this.size >= CACHE_ENTRIES || !this.maybeGrow(2 * id.length)) return undefined;
+    if (this.size >= CACHE_ENTRIES) return undefined;
+    // The request counts twice, since the bounds are a second copy of it.
+    const fits = this.maybeGrow(2 * id.length);
+    if (!fits) return undefined;
     const { lo, hi } = boundsOf(range);
     const entry: Entry = { lo, hi, id, response: undefined };
     const key = range.rangeEnd?.length ? NO_END : lo;

@@ -222,7 +222,8 @@ export class WatchGroup {
     let served = 0;
     for (const watcher of this.watchers) {
       deliver(watcher);
-      if (++served % FAN_OUT_WATCHERS === 0) await nextTurn();
+      served++;
+      if (served % FAN_OUT_WATCHERS === 0) await nextTurn();
     }
   }
 

@@ -34,7 +34,7 @@ const DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
 /** Counted against a client's memory budget, with the copies of the request. */
 const WATCHER_BYTES = 4096;
 const BACKLOG_ENTRY_BYTES = 128;
-/** How many watchers of a stream resume, end, ask for progress or are sent it in one turn. */
+/** How many watchers of a stream are resumed, ended or handled for progress in one turn. */
 const SLICE_WATCHERS = 256;
 
 interface ClientWatcher extends Watcher {
@@ -50,7 +50,7 @@ export class WatchStream implements StreamListener {
   private readonly suspended = new Set<ClientWatcher>();
   /** The watchers that a progress request still waits for. */
   private readonly awaitingProgress = new Set<ClientWatcher>();
-  /** Those of them whose groups are still to be asked. */
+  /** The watchers in `awaitingProgress` whose groups have not been asked yet. */
   private readonly unasked = new Set<ClientWatcher>();
   /** The watchers that are still to be sent their own response to a progress request. */
   private readonly owedProgress = new Set<ClientWatcher>();
@@ -257,7 +257,9 @@ export class WatchStream implements StreamListener {
       const bytes = retainedBytes + BACKLOG_ENTRY_BYTES;
       this.backlog.push({ parts, bytes });
       this.growBacklog(bytes);
-    } else if (!this.call.sendParts(parts)) {
+    } else {
+      const hasCapacity = this.call.sendParts(parts);
+      if (hasCapacity) return;
       this.isBlocked = true;
       this.call.pause();
     }
@@ -288,7 +290,8 @@ function takeSlice(watchers: Set<ClientWatcher>): ClientWatcher[] {
   const slice: ClientWatcher[] = [];
   for (const watcher of watchers) {
     watchers.delete(watcher);
-    if (slice.push(watcher) === SLICE_WATCHERS) break;
+    slice.push(watcher);
+    if (slice.length === SLICE_WATCHERS) break;
   }
   return slice;
 }

@@ -37,7 +37,7 @@ export class LockedError extends Error {
   override readonly name = "LockedError";
 }
 
-/** Most locks are released sooner, and never need a watch on their own key. */
+/** The watch on a lock's own key starts after this delay. Most locks are released sooner. */
 const MONITOR_DELAY_MS = 100;
 /**
  * A failed acquisition is reported after this long, and its cleanup continues in the background.
@@ -60,7 +60,7 @@ export interface Acquisition {
   readonly session: Session;
   readonly ticket: Ticket;
   readonly info: KeyInfo;
-  /** The revision of the read that showed it. */
+  /** The revision of the read that confirmed the ownership. */
   readonly revision: number;
 }
 
@@ -176,7 +176,7 @@ export async function acquire<V>(
     const graceMs = session.ttlSeconds * 1000;
     const monitor = () => queue.waitForLoss(ticket, keepAlive.signal, graceMs).then(lose, giveUp);
     onAbort(keepAlive.signal, startTimer(MONITOR_DELAY_MS, monitor));
-    const own = await queue.waitForTurn(ticket, signal, (ahead) => {
+    const own = await queue.waitUntilFirst(ticket, signal, (ahead) => {
       mustBeContender(ahead);
       if (ifAvailable) throw new LockedError(`${JSON.stringify(utf8String(keyspace.key(name)))} is locked`);
     });

@@ -57,7 +57,7 @@ export class WaitQueue {
     return concatBytes([this.range.key, utf8Bytes(lease.toString(16))]);
   }
 
-  /** Idempotent: an attempt whose response was lost may already have created the key. */
+  /** Creates the contender's key, unless an attempt whose response was lost has created it. */
   async join(lease: bigint, value: Uint8Array, signal: AbortSignal): Promise<Ticket> {
     const key = this.keyOf(lease);
     const { header, responses } = await this.client.persist(
@@ -78,7 +78,7 @@ export class WaitQueue {
    * gone: an empty queue ahead does not make an expired contender the owner. `onPredecessor` can
    * throw to end the wait.
    */
-  async waitForTurn(
+  async waitUntilFirst(
     ticket: Ticket,
     signal: AbortSignal,
     onPredecessor?: (ahead: KeyValue) => void,
@@ -89,7 +89,8 @@ export class WaitQueue {
       const ahead = decodeKeyValue(kvs[0]);
       onPredecessor?.(ahead);
       const wait = childController(signal);
-      // A watch can stall behind a proxy. A waiter that missed its turn would block all later ones.
+      // A watch can stall behind a proxy. A waiter that missed the deletion would block all later
+      // ones.
       await Promise.race([
         this.waitForDeletion(ahead.key, header!, wait.signal),
         this.pollForDeletion(ahead, header!, wait.signal),
@@ -111,7 +112,9 @@ export class WaitQueue {
       try {
         const own = await this.confirm(ticket, signal);
         deadlineMs = undefined;
-        if (own === undefined || (await this.waitForDeletion(ticket.key, own.header!, signal))) return;
+        if (own === undefined) return;
+        const isDeleted = await this.waitForDeletion(ticket.key, own.header!, signal);
+        if (isDeleted) return;
       } catch (error) {
         deadlineMs ??= nowMs() + graceMs;
         if (signal.aborted || nowMs() >= deadlineMs) throw error;
@@ -156,7 +159,7 @@ export class WaitQueue {
     }
   }
 
-  /** Returns false after a gap. */
+  /** Returns true when the key is deleted, and false if the watch has missed revisions. */
   private async waitForDeletion(
     key: Uint8Array,
     after: ResponseHeader,
@@ -167,7 +170,10 @@ export class WaitQueue {
     return false;
   }
 
-  /** Ends at a gap, after which the caller reads again. */
+  /**
+   * Yields the events after a read. If the watch misses revisions, it ends, and the caller reads
+   * again.
+   */
   private async *eventsAfter(
     range: Partial<WatchCreateRequest>,
     observed: ResponseHeader,

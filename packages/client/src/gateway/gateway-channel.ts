@@ -49,9 +49,12 @@ export function pageOrigin(): string | undefined {
 type Post = (path: string, init: RequestInit & { headers: Record<string, string> }) => Promise<Response>;
 
 const OK: Status = { code: Code.OK, message: "" };
-/** Browsers do not say why a request failed, so there every failure has an unknown outcome. */
+/**
+ * These codes prove that a request was not sent. Browsers do not say why a request failed, so there
+ * every failure has an unknown outcome.
+ */
 const CONNECT_ERRORS = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN", "UND_ERR_CONNECT_TIMEOUT"];
-/** For errors of a proxy, which have no gRPC status in their body. */
+/** The gRPC codes for HTTP errors of a proxy, which have no gRPC status in their body. */
 const HTTP_CODES: Readonly<Record<number, Code>> = {
   401: Code.Unauthenticated,
   403: Code.PermissionDenied,

@@ -168,7 +168,10 @@ export class Cache<V> implements Iterable<Entry<V>> {
     return [...keys];
   }
 
-  /** A bad edit must not remove a setting, so it yields the entry that it has replaced. */
+  /**
+   * Decodes a pair. An invalid value yields the previous entry, so that a bad edit does not remove
+   * a setting.
+   */
   private entryOf(pair: KeyValue): Entry<V> | undefined {
     const { keyspace } = this;
     const { onInvalid = (error) => keyspace.client.report(error) } = this.options;

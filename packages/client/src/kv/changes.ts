@@ -179,7 +179,10 @@ async function* changesAfter<V>(
   }
 }
 
-/** Lazy, so that the revisions before an invalid value are delivered before it throws. */
+/**
+ * Yields changes lazily, so that the revisions before an invalid value are delivered before it
+ * throws.
+ */
 function* groupByRevision<V>(
   keyspace: Keyspace<V>,
   response: WatchResponse,

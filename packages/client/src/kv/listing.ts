@@ -46,7 +46,7 @@ export interface Listing<T> extends AsyncIterable<T> {
 }
 
 export interface Page {
-  /** Its revision is that of the view. */
+  /** The revision of this header is the one at which all pages are read. */
   readonly header: ResponseHeader;
   readonly pairs: readonly KeyValue[];
 }

@@ -29,7 +29,8 @@ export class OptimisticWrite {
   }
 
   /**
-   * Instead of `commit`, if there is nothing to write: the caller may still act on what it read.
+   * Checks the guard when there is nothing to commit, because the caller may still act on what it
+   * has read.
    */
   async checkGuard(): Promise<void> {
     if (this.guard !== undefined) await this.commit([], []);

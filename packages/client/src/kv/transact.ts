@@ -59,7 +59,8 @@ export async function runTransact<V, Result>(
     const attempt = new Attempt(call);
     try {
       const result = await body(attempt.view(keyspace));
-      if (await attempt.commit()) return result;
+      const isCommitted = await attempt.commit();
+      if (isCommitted) return result;
     } catch (error) {
       if (!attempt.isCompacted) throw error;
     }
@@ -73,7 +74,7 @@ class Attempt {
   private readonly client: RpcClient;
   private readonly reads = new Map<string, { key: Uint8Array; pair: Promise<KeyValue | undefined> }>();
   private readonly writes = new Map<string, Write>();
-  /** Its revision is the snapshot. Concurrent reads wait for it. */
+  /** The first read fixes the revision of the snapshot, so concurrent reads wait for it. */
   private firstRead: Promise<RangeResponse> | undefined;
   private isFinished = false;
 

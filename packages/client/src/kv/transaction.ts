@@ -235,7 +235,10 @@ export class Transaction<V, Success extends unknown[] = [], Failure extends unkn
     throw new TypeError("the callback must return a transaction of the same client");
   }
 
-  /** Code that was written for a mutable builder would commit nothing, and succeed. */
+  /**
+   * Throws if the caller has discarded the results of the builder's methods. Code that was written
+   * for a mutable builder would otherwise commit nothing, and succeed.
+   */
   private mustBeComplete(): TransactionPlan {
     if (this.plan === EMPTY_PLAN && this.isExtended)
       throw new TypeError("the transaction is empty; its methods return a new one, as in txn = txn.put(...)");

@@ -42,7 +42,7 @@ export async function runUpdate<V>(
     const next = await change(current?.value);
     if (next === KEEP || (next === DELETE && current === undefined)) {
       await write.checkGuard();
-      // Decoded again, because the callback may have modified its argument.
+      // The value is decoded again, because the callback may have modified its argument.
       return {
         value: keyspace.maybeEntry(read.kvs[0])?.value,
         revision: read.header!.revision,

@@ -84,7 +84,7 @@ export function jsonCodec<V>(schema: Schema<V> | undefined): ValueCodec<V> {
   };
 }
 
-/** JSON would store these as `{}`, and lose their contents. */
+/** Rejects objects that JSON would store as `{}`, without their contents. */
 function rejectOpaque(_key: string, value: unknown): unknown {
   const type = typeName(value);
   if (["Promise", "Map", "Set", "RegExp", "ArrayBuffer"].includes(type))

@@ -50,14 +50,20 @@ interface Renewal {
   readonly fromMs: number;
 }
 
-/** The rest is a margin for late timers and for clocks that run at different rates. */
+/**
+ * The client relies on this fraction of the TTL. The rest is a margin for late timers and for
+ * clocks that run at different rates.
+ */
 const TRUSTED_FRACTION = 0.95;
 /**
  * Timers stand still during a suspend, so one timer for the deadline would be late by its length.
  */
 const DEADLINE_CHECK_MS = 250;
 const RENEWAL_TIMEOUT_MS_MAX = 10_000;
-/** Sharing an older probe saves requests, but shortens the time that a renewal proves. */
+/**
+ * The maximum age of a shared quorum probe. Sharing an older one saves requests, but shortens the
+ * time that a renewal proves.
+ */
 const PROBE_AGE_TTL_FRACTION = 0.1;
 
 export class KeepAlive {

@@ -73,7 +73,8 @@ export class Registration<V> {
     this.value = this.keyspace.value(value);
     this.mayTakeOver = true;
     this.wake();
-    if (!(await waitFor(this.stored(), Number.POSITIVE_INFINITY, this.signal))) throw this.signal.reason;
+    const isStored = await waitFor(this.stored(), Number.POSITIVE_INFINITY, this.signal);
+    if (!isStored) throw this.signal.reason;
   }
 
   /** Deletes the key by revoking its lease. Never rejects. */

@@ -12,12 +12,15 @@ import { backoffMs, sleep } from "../runtime/timers.ts";
 import { formatLeaseId } from "./lease-id.ts";
 
 const TIMEOUT_MS = 5000;
-/** Further leases are left to expire. */
+/** Leases that do not fit into the backlog are left to expire. */
 const BACKLOG_MAX = 10_000;
 
 export class Revoker {
   private readonly firstAttempts = new Set<Promise<boolean>>();
-  /** Revoked one at a time, so that a recovering cluster gets one request from each client. */
+  /**
+   * These are revoked one at a time, so that a recovering cluster gets one request from each
+   * client.
+   */
   private readonly backlog = new Set<bigint>();
 
   constructor(private readonly client: RpcClient) {}

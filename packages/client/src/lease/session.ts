@@ -106,7 +106,7 @@ export class SessionRegistry {
     return session;
   }
 
-  /** A failure leaves no lease behind. */
+  /** Grants a lease. If that fails, no lease is left behind. */
   private async grant(
     ttl: number,
     options: RequestOptions,
@@ -121,7 +121,7 @@ export class SessionRegistry {
     });
   }
 
-  /** For a session whose signal the application may not observe. */
+  /** Reports the loss of a session whose signal the application may not observe. */
   reportLoss({ signal }: Session): void {
     onAbort(signal, () => {
       if (signal.reason instanceof LeaseLostError) this.client.report(signal.reason);

@@ -20,7 +20,7 @@ export interface ClientStream<Request, Response> extends AsyncIterable<Response>
 }
 
 const QUEUED_BYTES_MAX = 1024 * 1024;
-/** Counted for each message, so that a queue of tiny messages is bounded too. */
+/** This is added to the size of each message, so that a queue of tiny messages is bounded too. */
 const MESSAGE_OVERHEAD_BYTES = 256;
 
 export class QueuedStream<Request, Response> implements ClientStream<Request, Response> {

@@ -23,7 +23,7 @@ export const CREDENTIALS: Rule = [
 
 const RETRY_DELAY_MS = 100;
 const RETRY_DELAY_MS_MAX = 1000;
-/** Before credentials that were rejected are sent again. Other ones are sent at once. */
+/** The pause before rejected credentials are sent again. Different ones are sent at once. */
 const RESEND_DELAY_MS = 500;
 const RESEND_DELAY_MS_MAX = 5000;
 
@@ -43,7 +43,7 @@ export class RotatingCredentials {
     this.secret = new RotatingSecret({ name: "credentials", provider, parse, timeoutMs, onError });
   }
 
-  /** One attempt, after a pause if the last one failed. Calls must not overlap. */
+  /** Makes one attempt, after a pause if the last one failed. Calls must not overlap. */
   async logIn(authenticate: (credentials: Credentials) => Promise<void>, closed: AbortSignal): Promise<void> {
     if (this.failure !== undefined) await sleep(this.retryAtMs - nowMs(), closed);
     closed.throwIfAborted();
@@ -74,7 +74,9 @@ export class RotatingCredentials {
   }
 }
 
-/** The code makes watches, lock waiters and renewals try again. */
+/**
+ * A rejected login with the code Unavailable, which makes watches, lock waiters and renewals retry.
+ */
 function rejection(): RequestError {
   return new RequestError({ code: Code.Unavailable, message: ERRORS.authFailed.message }, true);
 }

@@ -84,7 +84,7 @@ export class EndpointPool {
     this.index = this.firstIndex;
   }
 
-  /** Has the member probed soon. */
+  /** Marks the endpoint's link, so that the monitor probes it soon. */
   suspect(endpoint: string): void {
     const link = this.active.get(endpoint);
     if (link !== undefined) link.isSuspect = true;
@@ -103,7 +103,7 @@ export class EndpointPool {
   skip(endpoint: string): boolean {
     const isReady = (candidate: string) => this.active.get(candidate)?.channel.isReady;
     const ready = this.endpoints.findIndex((other) => isReady(other) && !this.active.get(other)!.hasFailed);
-    // A connected member that rejects calls is followed by the next one, so that all get a turn.
+    // A connected member that rejects calls is followed by the next one, so that all are tried.
     if (ready >= 0 && !isReady(endpoint)) {
       if (endpoint === this.current) this.index = ready;
       return false;
@@ -150,9 +150,14 @@ export class EndpointPool {
     this.maybeClose(link);
   }
 
-  /** Not from within the channel's own callback. */
+  /**
+   * Closes a retired link that has no calls. This is deferred, because the caller may be a callback
+   * of the link's own channel.
+   */
   private readonly maybeClose = (link: Link): void => {
     if (!this.retired.has(link)) return;
-    void Promise.resolve().then(() => link.calls.size === 0 && this.retired.delete(link) && link.close());
+    void Promise.resolve().then(() => {
+      if (link.calls.size === 0 && this.retired.delete(link)) link.close();
+    });
   };
 }

@@ -146,7 +146,7 @@ for (const isProxy of [false, true])
     startWatches(client, { onStale: noop });
     if (!isProxy) startWatches(client, { requestsProgress: true });
     for (let i = 0; i < COUNT; i++)
-      new WaitQueue(client, key).waitForTurn({ key, createRevision: 9 }, t.signal).catch(noop);
+      new WaitQueue(client, key).waitUntilFirst({ key, createRevision: 9 }, t.signal).catch(noop);
     await once(member, "watch");
     member.header = { ...member.header, revision: 11 };
     assert.ok((await quietest(t, member)) <= 3);

@@ -15,7 +15,7 @@ export const MOVED = { code: Code.Unavailable, text: "the call was moved to anot
 
 /** Streams leave the rest of a connection's limit to calls and probes. */
 const STREAM_SHARE = 0.9;
-/** A proxy can have tens of thousands of streams on one connection. */
+/** Streams move in batches, because a proxy can have tens of thousands on one connection. */
 const MOVES_PER_TURN = 128;
 
 interface OpenCall {
@@ -30,7 +30,7 @@ interface OpenCall {
 export type LinkListener = ChannelListener & { readonly onMove?: (() => void) | undefined };
 
 export class Link {
-  /** Oldest first. */
+  /** The open calls, oldest first. */
   readonly calls = new Set<OpenCall>();
   /** Whether the member has failed a call or a probe since it last served a probe. */
   hasFailed = false;

@@ -22,7 +22,7 @@ import { type HeaderRequest, LinkProbe, type Verdict } from "./link-probe.ts";
 import { QuorumOutage } from "./quorum-outage.ts";
 
 const PROBE_INTERVAL_MS = 5000;
-/** These are in probe intervals. */
+/** The following durations are multiples of the probe interval. */
 const TICK = 0.1;
 const TIMEOUT_MIN = 0.2;
 const RECONNECT_PAUSE_MAX = 2;
@@ -70,7 +70,7 @@ export class MemberMonitor {
   private readonly client: MonitoredClient;
   private readonly timeoutMsMin: number;
   private readonly healths = new WeakMap<Link, Health>();
-  /** Those who wait for the next read, each with a key that it needs the permission for. */
+  /** The callers that wait for the next read, each with a key that it has permission to read. */
   private readonly readers = new Map<(read: SharedRead) => void, Uint8Array>();
   private sharedMs = Number.NEGATIVE_INFINITY;
   private timeoutMs: number;
@@ -131,7 +131,7 @@ export class MemberMonitor {
       if (closed.aborted) return;
       if (this.probesAll) for (const endpoint of pool.endpoints) pool.link(endpoint);
       if (this.outage.hasWaiters) pool.suspect(this.outage.endpoint);
-      // A proxy keeps its pace, because it probes for all of its clients.
+      // A proxy does not pause, because it probes for all of its clients.
       const isPaused = this.onHealthy === undefined && this.outage.pausesProbes();
       for (const link of pool.links) {
         link.moveExcessStreams();
@@ -212,7 +212,10 @@ export class MemberMonitor {
     return true;
   }
 
-  /** Prefers the link that calls use, so that streams follow them. */
+  /**
+   * Finds another link that serves a probe. It tries the current endpoint first, so that streams go
+   * where the calls are.
+   */
   private async findOther(link: Link): Promise<Link | undefined> {
     const { pool, closed } = this.client;
     for (const endpoints of [[pool.current], pool.endpoints.filter((it) => it !== pool.current)]) {
@@ -270,7 +273,8 @@ export class MemberMonitor {
   }
 
   /**
-   * On a slow network, a probe can wait behind a large response, which a move would only restart.
+   * Probes the link a second time. A timeout does not count while the link is receiving data: on a
+   * slow network, a probe can wait behind a large response, which a move would only restart.
    */
   private async failsAgain(link: Link): Promise<boolean> {
     const [verdict, echo] = await Promise.all([this.probe(link), this.echo(link)]);

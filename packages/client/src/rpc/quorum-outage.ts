@@ -7,7 +7,7 @@
 
 import { backoffMs, noop, nowMs, waitFor } from "../runtime/timers.ts";
 
-/** These are in probe intervals. */
+/** The following durations are multiples of the probe interval. */
 const DURATION_MIN = 0.5;
 const REJECTION_AGE_MAX = 3;
 const PAUSE_MIN = 0.2;
@@ -26,7 +26,7 @@ export class QuorumOutage {
     private readonly onWait: () => void,
   ) {}
 
-  /** From the first rejection to the last. */
+  /** The time from the first rejection to the last. */
   get durationMs(): number {
     return this.isRecent ? this.rejectedMs - this.startMs : 0;
   }

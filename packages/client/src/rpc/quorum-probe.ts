@@ -17,7 +17,7 @@ export interface ProbeOptions {
 }
 
 export interface ProbeResult {
-  /** On the monotonic clock. */
+  /** When the probe started, on the monotonic clock. */
   readonly startMs: number;
   /** Its revision is 0 if the response has none. */
   readonly header: ResponseHeader;
@@ -31,7 +31,7 @@ interface Probe {
 
 type Request = (client: RpcClient, options: CallOptions) => Promise<{ header: ResponseHeader | undefined }>;
 
-/** In order of preference. */
+/** The requests that can serve as a probe, in order of preference. */
 const REQUESTS: readonly Request[] = [
   // A gRPC proxy answers this one itself, without a term.
   (client, options) => client.unary(ClusterService.methods.memberList, { linearizable: true }, options),

@@ -8,7 +8,7 @@ import { isTransient } from "./retry-policy.ts";
 import type { RpcClient } from "./rpc-client.ts";
 import { startWait, type WaitOptions } from "./time-budget.ts";
 
-/** These end when an operator intervenes, or when the work starts over. */
+/** These errors end when an operator intervenes, or when the work starts over. */
 const TEMPORARY_ERRORS: readonly (ErrorName | undefined)[] = [
   "noSpace",
   "corrupt",

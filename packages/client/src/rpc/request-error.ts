@@ -90,7 +90,10 @@ function transportReason({ code, message }: Status, isUnsent: boolean): ErrorRea
   return code === Code.DeadlineExceeded ? "timeout" : undefined;
 }
 
-/** ResourceExhausted is absent: upstream can apply a write and then report NOSPACE. */
+/**
+ * The codes with which etcd rejects a request before applying it. ResourceExhausted is absent,
+ * because upstream can apply a write and then report NOSPACE.
+ */
 const REJECTION_CODES: readonly Code[] = [
   Code.InvalidArgument,
   Code.NotFound,

@@ -72,7 +72,7 @@ export function isMemberFault(error: RequestError): boolean {
   return code === Code.Unavailable || code === Code.DeadlineExceeded || row?.retry === "elsewhere";
 }
 
-/** These arrive with the code Unknown, during a leader change, a shutdown or an overload. */
+/** These errors arrive with the code Unknown, during a leader change, a shutdown or an overload. */
 const TRANSIENT_ERRORS: readonly RequestError["errorName"][] = [
   "tooManyRequests",
   "proposalDropped",

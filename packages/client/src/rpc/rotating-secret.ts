@@ -45,7 +45,8 @@ export class RotatingSecret<Given, T> {
     }
     const { done, deadlineMs } = this.pending;
     const waitMs = Math.min(deadlineMs - startMs, this.latest ? FALLBACK_DELAY_MS : TIMEOUT_MS_MAX);
-    if (!(await waitFor(done, waitMs, signal)) && !signal.aborted) this.fail("has not returned in time");
+    const isDone = await waitFor(done, waitMs, signal);
+    if (!isDone && !signal.aborted) this.fail("has not returned in time");
     if (this.latest !== undefined) return this.latest.value;
     throw this.error ?? signal.reason;
   }

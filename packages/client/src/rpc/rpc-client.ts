@@ -85,7 +85,7 @@ export interface RpcClientOptions {
   readonly tracer?: CallTracer | undefined;
   /** A token issued elsewhere, instead of credentials. */
   readonly token?: string | undefined;
-  /** The default for unary calls. Default: none. */
+  /** The default timeout of unary calls. Without it, they have none. */
   readonly timeoutMs?: number | undefined;
   /** The limit for a login, independent of the calls that wait for it. */
   readonly loginTimeoutMs?: number | undefined;
@@ -124,7 +124,7 @@ const PERSIST_TIMEOUT_MS = 10_000;
  * keeps connecting, and gets the call if it is ready first.
  */
 const CONNECT_WAIT_MS = 100;
-/** Both as in clientv3. */
+/** The limit of attempts and the first delay are those of clientv3. */
 const ATTEMPTS_MAX = 100;
 const RETRY_DELAY_MS = 25;
 const RETRY_DELAY_MS_MAX = 250;
@@ -221,7 +221,8 @@ export class RpcClient {
     signal?: AbortSignal,
   ): Promise<Response> {
     for (let failures = 0; ; failures++) {
-      // Without a limit, the call would stay at a stalled member. It grows for a slow cluster.
+      // Without a timeout, the call would stay at a stalled member. The timeout grows, for the sake
+      // of a slow cluster.
       const { timeoutMs: limitMs = Number.POSITIVE_INFINITY } = this.options;
       const timeoutMs = Number.isFinite(limitMs) ? limitMs : PERSIST_TIMEOUT_MS * (failures + 1);
       try {
@@ -261,7 +262,8 @@ export class RpcClient {
     this.login ??= this.renewToken().finally(() => {
       this.login = undefined;
     });
-    if (await waitFor(this.login, timeoutMs, signal)) return;
+    const isLoggedIn = await waitFor(this.login, timeoutMs, signal);
+    if (isLoggedIn) return;
     throw new RequestError(signal?.aborted ? ERRORS.contextCanceled : ERRORS.contextDeadlineExceeded, true);
   }
 
@@ -276,7 +278,7 @@ export class RpcClient {
     this.pool.close();
   }
 
-  /** For an error of background work, which no promise can reject with. */
+  /** Reports an error of background work, which has no promise to reject. */
   report(error: unknown): void {
     const { onError = (it) => console.warn("etcd-ts:", it) } = this.options;
     // An exception of the callback must not unwind through that work.
@@ -298,7 +300,7 @@ export class RpcClient {
       } catch (error) {
         const failure = credentials instanceof RotatingCredentials ? credentials.failure : undefined;
         if (failure === undefined || signal?.aborted || this.closed.aborted) throw error;
-        // An attempt without time would hide the cause, and turn "not applied" into "unknown".
+        // An attempt with no time left would hide the cause, and turn "not applied" into "unknown".
         if (deadlineMs - nowMs() < RETRY_DELAY_MS) throw failure;
       }
     }
@@ -348,7 +350,7 @@ export class RpcClient {
     const { signal } = options;
     const deadlineMs = nowMs() + timeoutMs;
     const isPinned = options.endpoint !== undefined;
-    /** Stays unknown once any attempt's outcome was. */
+    /** The outcome stays unknown once that of any attempt was. */
     let outcome: Outcome = "not-applied";
     const hasCredentials = this.options.credentials !== undefined;
     let unreachable: Map<string, RequestError> | undefined;
@@ -376,9 +378,14 @@ export class RpcClient {
         const isMoved = error.message === MOVED.text;
         let mustPause: boolean;
         const isRestartable = callKind(method, exchange.canRestart !== undefined) !== "write";
-        if (isMoved && isRestartable && !isLate && !isMidStream && ++attempt < ATTEMPTS_MAX) continue;
-        if (error.isUnsent && !isLate && !isMidStream) mustPause = isPinned || this.pool.skip(endpoint);
-        else {
+        if (isMoved && isRestartable && !isLate && !isMidStream) {
+          attempt++;
+          if (attempt < ATTEMPTS_MAX) continue;
+        }
+        if (error.isUnsent && !isLate && !isMidStream) {
+          if (isPinned) mustPause = true;
+          else mustPause = this.pool.skip(endpoint);
+        } else {
           if (method.kind === "unary")
             this.options.onFailedAttempt?.({ endpoint, path: method.path, attempt, error });
           if (isMemberFault(error) && !isMoved) this.pool.leave(endpoint);
@@ -407,7 +414,7 @@ export class RpcClient {
         else if (mustPause)
           await sleep(Math.min(this.retryDelayMs(pauses++), deadlineMs - nowMs()), signal, this.closed);
         else continue;
-        // An attempt without time would hide the cause, and turn "not applied" into "unknown".
+        // An attempt with no time left would hide the cause, and turn "not applied" into "unknown".
         if (this.options.requireLeader && deadlineMs - nowMs() < RETRY_DELAY_MS) throw asTimeout(error);
       }
     } catch (error) {

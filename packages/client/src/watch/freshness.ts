@@ -66,7 +66,7 @@ export class Freshness {
       this.confirm(this.targets.shift()!.startMs);
   }
 
-  /** After `stop`, if the watch will resume. */
+  /** Marks the watch as stale. It is called after `stop`, if the watch will resume. */
   onDown(): void {
     this.report(true);
   }
@@ -89,7 +89,10 @@ export class Freshness {
       this.targets = [];
       this.unchangedAt = revision;
       this.confirm(startMs);
-    } else if (++this.misses >= STALE_INTERVALS) this.options.onStuck();
+    } else {
+      this.misses++;
+      if (this.misses >= STALE_INTERVALS) this.options.onStuck();
+    }
   }
 
   /**

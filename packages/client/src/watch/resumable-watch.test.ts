@@ -198,7 +198,7 @@ test("a lock waiter notices its turn although its watch delivers nothing", async
       createRangeResponse({ header, kvs: request.key === key ? [own] : [] }),
     ),
   );
-  assert.deepEqual((await new WaitQueue(client, key).waitForTurn(ticket, t.signal))?.kvs, [own]);
+  assert.deepEqual((await new WaitQueue(client, key).waitUntilFirst(ticket, t.signal))?.kvs, [own]);
 });
 
 test("a watch that a proxy cancels for lack of a member is created again", async (t) => {

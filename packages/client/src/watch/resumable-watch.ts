@@ -91,7 +91,7 @@ export class ResumableWatch {
   private fallbackRevision = 0;
   /** The header with the highest revision so far. */
   private observed: ResponseHeader | undefined;
-  /** Ends the watch. It was found by a read, while the stream showed nothing. */
+  /** An error that ends the watch. A read has found it, while the stream showed nothing. */
   private failure: unknown;
   /** Set while a progress request on the current stream has had no response. */
   private unanswered: { readonly repeats: number; readonly repeatAtMs: number } | undefined;
@@ -122,7 +122,9 @@ export class ResumableWatch {
         observedAtMs,
         onStale,
         // Unread responses mean that the owner is slow, and not the member.
-        onStuck: () => this.stream?.isReadable || this.stream?.cancel(),
+        onStuck: () => {
+          if (!this.stream?.isReadable) this.stream?.cancel();
+        },
       });
     this.freshness = freshness;
     for (let failures = 0, logins = 0; ; failures++) {
@@ -140,7 +142,9 @@ export class ResumableWatch {
             { ...tinyRange(request.key), revision },
             { timeoutMs: CREATE_TIMEOUT_MS },
           )
-          .then(stream.cancel, (error) => isError(error, "compacted") || stream.cancel());
+          .then(stream.cancel, (error) => {
+            if (!isError(error, "compacted")) stream.cancel();
+          });
       };
       const onMove = this.options.avoidsGaps ? moveUnlessCompacted : undefined;
       const stream = client.stream(WatchService.methods.watch, { metadata: METADATA, signal, onMove });
@@ -153,7 +157,11 @@ export class ResumableWatch {
         stream.send({ case: "createRequest", value: { ...request, startRevision } });
         let fragments: Uint8Array[] = [];
         let isCreated = false;
-        while (stream.isReadable || (await this.waitForResponse(stream, isCreated))) {
+        for (;;) {
+          if (!stream.isReadable) {
+            const keepsStream = await this.waitForResponse(stream, isCreated);
+            if (!keepsStream) break;
+          }
           const response = stream.read();
           if (response === undefined) break;
           if (response.compactRevision > 0 && this.fallbackRevision > startRevision) {
@@ -170,8 +178,9 @@ export class ResumableWatch {
             break;
           }
           if (response.watchId === NO_WATCH_ID) this.unanswered = undefined;
-          // Not only at the creation: a proxy keeps the stream open while the cluster is restored.
-          if (this.isInDoubt(response.header)) await this.readRevision(CREATE_TIMEOUT_MS, signal);
+          // Every response is checked, because a proxy keeps the stream open while the cluster is
+          // restored.
+          if (this.mayBeRestored(response.header)) await this.readRevision(CREATE_TIMEOUT_MS, signal);
           if (response.created) {
             this.nextRevision ||= (response.header?.revision ?? 0) + 1;
             this.afterLastEvent ||= this.nextRevision;
@@ -183,7 +192,8 @@ export class ResumableWatch {
             if (fragments.length > 0) response.events = fragments.concat(response.events);
             fragments = response.fragment ? takeLastRevision(response.events) : [];
             if (response.fragment && response.events.length === 0) continue;
-            if (!dropEventsBefore(startRevision, response)) continue;
+            const isDeliverable = dropEventsBefore(startRevision, response);
+            if (!isDeliverable) continue;
             this.advance(response);
             failures = 0;
             yield response;
@@ -233,7 +243,7 @@ export class ResumableWatch {
     for (let readsAtOnce = freshness !== undefined; ; readsAtOnce = false) {
       const read = readsAtOnce ? undefined : await monitor.nextRead(tinyRange(request.key).key, signal);
       if (signal.aborted) return;
-      const shared = this.isInDoubt(read?.header) ? undefined : read;
+      const shared = this.mayBeRestored(read?.header) ? undefined : read;
       const startMs = shared?.startMs ?? nowMs();
       let revision = shared?.header.revision;
       try {
@@ -268,8 +278,11 @@ export class ResumableWatch {
     this.requestProgress();
   }
 
-  /** The header may only be from a lagging member. A linearizable read decides. */
-  private isInDoubt(header: ResponseHeader | undefined): boolean {
+  /**
+   * Whether the header does not continue the observed history. It may also come from a lagging
+   * member, so a linearizable read must decide.
+   */
+  private mayBeRestored(header: ResponseHeader | undefined): boolean {
     return this.observed !== undefined && !(header && continues(header, this.observed));
   }
 
@@ -284,7 +297,7 @@ export class ResumableWatch {
     return header!.revision;
   };
 
-  /** For a check that runs beside the stream. */
+  /** Ends the watch with the error of a check that runs beside the stream. */
   private readonly fail = (error: unknown): void => {
     this.failure = error;
     this.stream?.cancel();
@@ -325,7 +338,7 @@ function dropEventsBefore(startRevision: number, { events }: WatchResponse): boo
 function takeLastRevision(events: Uint8Array[]): Uint8Array[] {
   if (events.length === 0) return [];
   const last = revisionOf(events.at(-1)!);
-  // Spares a revision of many fragments from being decoded again for each of them.
+  // This avoids decoding a revision of many fragments again for each of them.
   if (revisionOf(events[0]!) === last) return events.splice(0);
   return events.splice(events.findLastIndex((event) => revisionOf(event) < last) + 1);
 }

@@ -12,7 +12,7 @@ import type { Command } from "./command.ts";
 import type { Flag } from "./flag-table.ts";
 import { findCommand, flagsOf, HELP_COMMAND, valueFlag } from "./parse.ts";
 
-/** The second one leaves out the texts. */
+/** The hidden commands that shells call. The second one omits the descriptions. */
 export const COMPLETION_COMMANDS = ["__complete", "__completeNoDesc"];
 const FILES = ":0";
 const NO_FILES = ":4";
@@ -27,7 +27,7 @@ export function choicesText({ words, hasFiles }: Choices, hasTexts: boolean): st
   return `${[...lines, hasFiles ? FILES : NO_FILES].join("\n")}\n`;
 }
 
-/** The last word is the unfinished one. It can be empty. */
+/** Returns the completions of the last word, which is unfinished and can be empty. */
 export function choicesFor(root: Command, typed: readonly string[]): Choices {
   const word = typed.at(-1) ?? "";
   const before = typed.slice(0, -1);

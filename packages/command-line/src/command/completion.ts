@@ -38,8 +38,8 @@ function validateArgs(program: string, args: readonly string[]): string | undefi
 }
 
 /**
- * In all of them, the last line of the response indicates whether files can follow, and a choice
- * for "--flag=va" is only the value.
+ * The script for each shell. All of them expect that the last line of the response indicates
+ * whether files can follow, and that a choice for "--flag=va" is only the value.
  */
 export const SCRIPTS: Readonly<Record<Shell, (program: string) => string>> = {
   // Bash splits COMP_WORDS at "=" and ":", too.

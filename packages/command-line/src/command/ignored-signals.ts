@@ -6,8 +6,8 @@
  */
 
 /**
- * They would end the process, and SIGUSR1 would open Node's debugger to every user of this machine.
- * Upstream ignores them, too.
+ * Signals that mean nothing to the programs, and that upstream ignores too. By default they would
+ * end the process, and SIGUSR1 would open Node's debugger to every user of this machine.
  */
 const MEANINGLESS = [
   "SIGUSR1",

@@ -63,7 +63,7 @@ interface Found {
   readonly path: Command[];
   /** All words that name no command. */
   readonly rest: string[];
-  /** From the first word on that should name a command but does not. */
+  /** The first word that should name a command but does not, and the words after it. */
   readonly stray: readonly string[];
 }
 
@@ -100,7 +100,10 @@ function isWord(word: string): boolean {
   return !word.startsWith("-") || word === "-";
 }
 
-/** An unknown flag does, as it may belong to a command that follows: `--consistency s get a`. */
+/**
+ * Whether `word` is a flag whose value is the next word. An unknown flag counts as one, because it
+ * may belong to a command that follows: `--consistency s get a`.
+ */
 function takesNextWord(path: readonly Command[], word: string): boolean {
   const isSwitch = ({ kind, name, short }: Flag) =>
     kind === "bool" && (word === `--${name}` || word === `-${short}`);

@@ -1,10 +1,10 @@
 /**
- * A grid of box characters: headers centred, cells left-aligned. If a terminal is too narrow for
- * it, the grid is turned: one line for each header, one column for each row. If that is too wide as
- * well, each row gets a grid of its own, with long cells broken.
+ * A grid of box characters with centred headers. If a terminal is too narrow for it, the grid is
+ * transposed: one line for each header, one column for each row. If that is too wide as well, each
+ * row gets a grid of its own, with long cells broken.
  */
 
-/** `width`: of the terminal. If undefined, nothing is turned or broken. */
+/** `width` is that of the terminal. If it is undefined, nothing is transposed or broken. */
 export function tableText(
   headers: readonly string[],
   rows: readonly (readonly string[])[],
@@ -12,9 +12,9 @@ export function tableText(
 ): string {
   const grid = gridText(headers, rows);
   if (rows.length === 0 || widthOf(grid) <= width) return grid;
-  const turned = turnedText(headers, rows);
-  if (widthOf(turned) <= width) return turned;
-  return rows.map((row) => turnedText(headers, [row], width)).join("");
+  const transposed = transposedText(headers, rows);
+  if (widthOf(transposed) <= width) return transposed;
+  return rows.map((row) => transposedText(headers, [row], width)).join("");
 }
 
 /**
@@ -37,8 +37,8 @@ function gridText(headers: readonly string[], rows: readonly (readonly string[])
   return framed(widths, `${head}${rows.length === 0 ? "" : rule(widths, "├", "┼", "┤")}${body}`);
 }
 
-/** A turned grid, with the headers at the left. */
-function turnedText(
+/** A transposed grid, with the headers at the left. */
+function transposedText(
   headers: readonly string[],
   rows: readonly (readonly string[])[],
   width = Number.POSITIVE_INFINITY,

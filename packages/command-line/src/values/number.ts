@@ -38,7 +38,7 @@ export function parseDecimal(text: string, hi: bigint): ParseResult<number> {
   return value > hi ? err(`${named} value out of range`) : ok(clampToSafe(value));
 }
 
-/** Without underscores, and with JavaScript's prefix for octal numbers. */
+/** Removes underscores, and gives octal numbers JavaScript's prefix. */
 function plain(digits: string): string {
   return digits.replaceAll("_", "").replace(/^0(?=[0-7])/, "0o");
 }

@@ -15,11 +15,17 @@ import { type Entry, Feed, type FeedChange, type Gap, ITEMS_MAX } from "./feed.t
 
 type Shown = Pick<Feed, "items" | "since" | "end" | "isWatching">;
 
-/** In revisions of the whole cluster. A member reads all of them, whatever the prefix. */
+/**
+ * How far the feed looks back, in revisions of the whole cluster. A member reads all of them,
+ * whatever the prefix.
+ */
 const WINDOW = { first: 1000, max: 100_000 };
 /** A busy feed replaces all of its rows each time, and nobody reads faster than that. */
 const RENDER_MS = { delay: 250, interval: 1000 };
-/** A key can have a megabyte, and its link would be built for each rendering. */
+/**
+ * Longer keys get no link: a key can have a megabyte, and its link would be built for each
+ * rendering.
+ */
 const LINKED_KEY_BYTES = 10_000;
 
 export function ChangeFeed({ prefix }: { prefix: Key }) {
@@ -27,7 +33,9 @@ export function ChangeFeed({ prefix }: { prefix: Key }) {
   const [window, setWindow] = useState(WINDOW.first);
   const feed = useMemo(() => new Feed(spans, window, { now: Date.now, pause }), [String(spans), window]);
   const [isPaused, setPaused] = useState(false);
-  /** The change whose values are compared. It pauses the feed, which would carry it away. */
+  /**
+   * The change whose values are compared. It pauses the feed, which would push it off the screen.
+   */
   const [opened, setOpened] = useState<FeedChange>();
   const isStopped = isPaused || opened !== undefined;
   const isWanted = !isStopped && isVisible.value && spans.length > 0;

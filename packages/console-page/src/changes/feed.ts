@@ -87,7 +87,7 @@ export class Feed {
       const isOverloaded = await this.watch(raw, present, signal, onChange);
       if (!isOverloaded) continue;
       await this.clock.pause(ROUND_MS);
-      // Not all of the backlog: after a single large revision, the rest may be small.
+      // Only part of the backlog is skipped: after a single large revision, the rest may be small.
       const end = (await currentRevision()) + 1;
       this.skipTo(end - Math.ceil((end - Math.max(...this.next)) / 4), "skipped");
     }
@@ -125,7 +125,8 @@ export class Feed {
         this.next[i] = modRevision + 1;
         unfinished = this.entryAt(modRevision, modRevision > present ? nowMs : undefined);
         unfinished.spans.add(this.spans[i]!);
-        if (unfinished.count++ >= CHANGES_MAX) continue;
+        unfinished.count++;
+        if (unfinished.count > CHANGES_MAX) continue;
         const before = event.prevKv && decodeKeyValue(event.prevKv).value;
         unfinished.changes.push({
           key: keyString(key),
@@ -155,11 +156,12 @@ export class Feed {
     if (from < revision) this.insert({ revision: revision - 1, from, reason });
   }
 
-  /** The watches of several spans do not advance together. */
+  /** Inserts in order of revision, because the watches of several spans do not advance together. */
   private insert<Item extends Entry | Gap>(item: Item): Item {
     const at = this.items.findIndex(({ revision }) => revision <= item.revision);
     this.items.splice(at < 0 ? this.items.length : at, 0, item);
-    if (this.items.splice(ITEMS_MAX).length > 0) this.end = "full";
+    const dropped = this.items.splice(ITEMS_MAX);
+    if (dropped.length > 0) this.end = "full";
     return item;
   }
 }

@@ -67,7 +67,7 @@ export function Clients({ members }: { members: readonly MemberState[] }) {
   );
 }
 
-/** One member at a time, which leaves the browser's other connections free. */
+/** Measures one member at a time, which leaves the browser's other connections free. */
 async function measure(members: readonly MemberState[], signal: AbortSignal) {
   const rows = [];
   const measured: bigint[] = [];

@@ -113,7 +113,7 @@ function Maintenance({ report: { revision, sizeBytes } }: { report: MemberReport
   );
 }
 
-/** Read from the statuses, because each listing of the alarms is a raft proposal. */
+/** Shows the alarms from the members' statuses, because listing the alarms is a raft proposal. */
 function Alarms({ members }: { members: readonly MemberState[] }) {
   const errors = newestStatus(members)?.errors.join() ?? "";
   const alarms = {

@@ -1,6 +1,6 @@
 /**
- * What the members' reports say about the cluster. Nothing is called well that no member has
- * confirmed, and a member is called down only on the word of its peers, if any can be asked.
+ * What the members' reports say about the cluster. Nothing is called healthy unless a member has
+ * confirmed it. If a member's peers can be asked, it is called down only when they agree.
  */
 
 import { type Condition, isWorking, type MemberReport, type Metrics, quorumOf } from "@etcd-ts/ops";

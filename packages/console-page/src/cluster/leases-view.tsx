@@ -165,7 +165,7 @@ function Countdown({ lease: { endMs, grantedTtl } }: { lease: Lease }) {
   );
 }
 
-/** One request at a time, which leaves the browser's other connections free. */
+/** Sends one request at a time, which leaves the browser's other connections free. */
 async function readLeases(only: string, page: number, signal: AbortSignal) {
   const all = (await etcd.raw.lease.leaseLeases({}, { signal })).leases.map(({ id }) => id);
   const ids = all.filter((id) => only === "" || id.toString(16) === only).sort((a, b) => Number(a - b));

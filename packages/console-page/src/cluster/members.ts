@@ -35,11 +35,11 @@ interface Snapshot {
 }
 
 const RENDER_MS = 500;
-/** An election takes a second or two. */
+/** Polls are frequent enough to show an election, which takes a second or two. */
 const POLL_MS = 500;
 const SCRAPE_MS = 1000;
 const SILENT_MS = 1000;
-/** The first request also has to open connections. */
+/** The first request gets more time, because it also has to open connections. */
 const FIRST_SILENT_MS = 3000;
 const STALE_MS = 2000;
 const TIMEOUT_MS = 4000;
@@ -70,10 +70,10 @@ export function newestStatus(members: readonly MemberState[]): StatusResponse | 
 }
 
 class Poller {
-  /** By ID and URLs. A poll ends when it is removed. */
+  /** The polls, by member ID and URLs. A poll ends when it is removed from this map. */
   readonly polls = new Map<string, Poll>();
   private heardMs = Date.now();
-  /** Whether a request has failed to reach the page's server since then. */
+  /** Whether a request has failed to reach the page's server since `heardMs`. */
   private isCutOff = false;
   private members: readonly MemberState[] = [];
 

@@ -17,7 +17,10 @@ import { href, route } from "../ui/route.ts";
 import { useLoad } from "../ui/use-load.ts";
 import { consoleUrl } from "./console-url.ts";
 
-/** Undefined in `etcdctl console`, which changes members by itself, and whose members may have none. */
+/**
+ * The link to another member's console. It is undefined in `etcdctl console`, which fails over by
+ * itself, and whose members may serve no console.
+ */
 export function consoleHref(clientUrls: readonly string[]): string | undefined {
   const hash = href(route.value.view, route.value.parameters);
   return localStorage.secret ? undefined : consoleUrl(clientUrls, { protocol: location.protocol, hash });
@@ -28,7 +31,7 @@ export function ConnectionBadge() {
   if (state.value === "no-leader") return <span class="badge bad dot">{t("No leader", "没有领导者")}</span>;
   if (state.value !== "online") return null;
   if (isLate.value) return <span class="badge warn dot">{t("Waiting…", "等待中…")}</span>;
-  // It is not green, because it says nothing about the other members.
+  // The badge is not green, because it says nothing about the other members.
   const { members = [], ownId } = membership.value ?? {};
   const name = members.length > 1 && members.find(({ id }) => id === ownId)?.name;
   const connected = name ? t(`Connected to ${name}`, `已连接到 ${name}`) : t("Connected", "已连接");
@@ -83,7 +86,7 @@ export function OutageNotice({ isInClusterView }: { isInClusterView: boolean }) 
   );
 }
 
-/** For a user who cannot be identified. The member's own metrics need no login. */
+/** The view for a user who cannot be identified. The member's own metrics need no login. */
 export function WithoutLeader() {
   const { data } = useLoad(
     async () => Metrics.parse((await httpGet(ANY_MEMBER, "/metrics", AbortSignal.timeout(4000))).text),

@@ -7,7 +7,7 @@ import { number, t, timeOfDay } from "../ui/locale.ts";
 import type { MemberState } from "./health.ts";
 import { type ClusterProps, describe } from "./overview.tsx";
 
-interface Change {
+interface RoleChange {
   readonly atMs: number;
   readonly name: string;
   readonly condition: Condition;
@@ -73,7 +73,9 @@ export function Picture({ members, health: { links, leader } }: ClusterProps) {
   );
 }
 
-/** In percent. The points use the whole height, and leave room for a box at each side. */
+/**
+ * Returns positions in percent. They use the whole height, and leave room for a box at each side.
+ */
 function onEllipse(count: number): { x: number; y: number }[] {
   const angles = Array.from(
     { length: count },
@@ -87,7 +89,7 @@ function onEllipse(count: number): { x: number; y: number }[] {
 }
 
 export function Timeline({ members }: Pick<ClusterProps, "members">) {
-  const past = useRef({ last: new Map<bigint, Change>(), changes: [] as Change[] }).current;
+  const past = useRef({ last: new Map<bigint, RoleChange>(), changes: [] as RoleChange[] }).current;
   const before = past.last;
   past.last = new Map();
   for (const { id, name, condition, status } of members) {

@@ -150,7 +150,7 @@ function Plot({ title, unit, points, series }: PlotProps) {
       made.destroy();
     };
   }, [title]);
-  // With each rendering, which also follows a change of the theme.
+  // The plot is redrawn at each rendering, so that it also follows a change of the theme.
   useLayoutEffect(() => {
     const lines = series.map(([name]) => points.map((point) => point[name]));
     const peaks = lines.map(

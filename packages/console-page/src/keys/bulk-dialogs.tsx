@@ -14,9 +14,9 @@ import {
   type Expected,
   fitsDefaults,
   type Outcome,
-  type Plan,
   planWrites,
   type Step,
+  type WritePlan,
   writeSteps,
 } from "./bulk-write.ts";
 import { decodeLine } from "./export-format.ts";
@@ -60,7 +60,7 @@ export function CopyActions(source: Source) {
 function CopyDialog({ path, isPrefix = false, isMoved }: Source & { isMoved: boolean }) {
   const span = spanOf({ path, isPrefix });
   const [target, setTarget] = useState(path);
-  const [overwritten, setOverwritten] = useState<Plan>();
+  const [overwritten, setOverwritten] = useState<WritePlan>();
   const overlaps = isPrefix ? target.startsWith(path) || path.startsWith(target) : target === path;
   const isValid = target !== "" && !overlaps;
   const originals = useLoad((signal) => readOriginals({ path, isPrefix }, signal), []);
@@ -248,7 +248,7 @@ const MissingSlash = ({ from, to }: { from: Key; to: Key }) =>
     </Notice>
   );
 
-const PlanGroups = ({ plan }: { plan: Plan }) =>
+const PlanGroups = ({ plan }: { plan: WritePlan }) =>
   (
     [
       [plan.created, t("New", "新建")],
@@ -273,7 +273,7 @@ function useWrite(done: string, skips: boolean, onOutcome?: (outcome: Outcome) =
     const text = describe(done, steps.length, outcome);
     onOutcome?.(outcome);
     if (stop === undefined || signal.aborted) return new Message(text, undo);
-    if (outcome.done + stop.doubtful > 0) setAccount(text);
+    if (outcome.done + stop.unknownSteps > 0) setAccount(text);
     if (outcome.done > 0) announce(text, undo);
     else generation.value++;
     if (stop.cause instanceof Error) throw stop.cause;
@@ -310,10 +310,10 @@ function describe(verb: string, total: number, { done, writes, conflicts, tooLar
         `超出服务器的大小限制，已跳过：${names(tooLarge)}`,
       ),
     stop && t(`Stopped before ${shortKey(stop.at)}`, `在 ${shortKey(stop.at)} 之前停止`),
-    stop?.doubtful &&
+    stop?.unknownSteps &&
       t(
-        `The outcome for the next ${keyCount(stop.doubtful)} is unknown`,
-        `接下来的 ${keyCount(stop.doubtful)}结果未知`,
+        `The outcome for the next ${keyCount(stop.unknownSteps)} is unknown`,
+        `接下来的 ${keyCount(stop.unknownSteps)}结果未知`,
       ),
   ]
     .filter(Boolean)

@@ -92,7 +92,10 @@ test("however a rename is interrupted, each key has one name, and the outcome sa
       if (written === 2 && cause instanceof Error) throw cause;
     });
     const { done, stop } = await write(renames, false, controller.signal);
-    assert.deepEqual([done, stop], [16, { at: "b/116", doubtful: cause instanceof Error ? 8 : 0, cause }]);
+    assert.deepEqual(
+      [done, stop],
+      [16, { at: "b/116", unknownSteps: cause instanceof Error ? 8 : 0, cause }],
+    );
     assert.deepEqual(
       renames.map(({ key, source }) => [keys.has(key), keys.has(source.key)]),
       renames.map((_, i) => [i < 16, i >= 16]),

@@ -22,16 +22,20 @@ export interface Entry {
   readonly value: Uint8Array;
   /** By default, a key keeps the lease that it has. */
   readonly lease?: bigint;
-  /** It had a lease when it was exported. Created without one, a lock would be held forever. */
+  /**
+   * Whether the key had a lease when it was exported. A lock that is created without one would be
+   * held forever.
+   */
   readonly wasLeased?: boolean;
   /** The key that this is a copy of. */
   readonly source?: Expected & { readonly isMoved: boolean };
 }
 
-/** Without a value, it deletes its key. */
+/** A step without a value deletes its key. */
 export type Step = Expected & Partial<Entry>;
 
-export type Plan = Record<"created" | "changed" | "unchanged", Step[]> & Record<"denied" | "leased", Entry[]>;
+export type WritePlan = Record<"created" | "changed" | "unchanged", Step[]> &
+  Record<"denied" | "leased", Entry[]>;
 
 export interface Outcome {
   done: number;
@@ -39,11 +43,11 @@ export interface Outcome {
   readonly writes: { readonly revision: number; readonly keys: readonly Key[] }[];
   readonly conflicts: Key[];
   readonly tooLarge: Key[];
-  /** The steps before `at` were handled, and the next `doubtful` ones may have been. */
-  stop?: { readonly at: Key; readonly doubtful: number; readonly cause: "conflict" | "cancel" | Error };
+  /** The steps before `at` were handled. For the next `unknownSteps`, the outcome is unknown. */
+  stop?: { readonly at: Key; readonly unknownSteps: number; readonly cause: "conflict" | "cancel" | Error };
 }
 
-/** The entries of one operation are all in memory. */
+/** An operation is limited in size, because all of its entries are in memory. */
 export const BULK_MAX = { keys: 100_000, bytes: 128_000_000 };
 /** The server's limits are unknown. Each is lowered when it rejects a transaction. */
 const BATCH_MAX = { steps: 512, bytes: 1.5 * 1024 * 1024 };
@@ -51,7 +55,7 @@ const OVERHEAD_BYTES = 64;
 
 /** Compares the entries with the keys that they would replace. */
 export async function planWrites(reader: KeyReader, permitted: readonly Span[], entries: readonly Entry[]) {
-  const plan: Plan = { created: [], changed: [], unchanged: [], denied: [], leased: [] };
+  const plan: WritePlan = { created: [], changed: [], unchanged: [], denied: [], leased: [] };
   const missing = new Map<Key, Entry>();
   for (const entry of entries)
     if (contains(permitted, entry.key)) missing.set(entry.key, entry);
@@ -88,7 +92,7 @@ export async function writeSteps(
   // The width is below the limit while a changed key is being searched for.
   for (let next = 0, width = limits.steps; next < steps.length; onProgress(next)) {
     const at = steps[next]!.key;
-    if (signal.aborted) return { ...outcome, stop: { at, doubtful: 0, cause: "cancel" } };
+    if (signal.aborted) return { ...outcome, stop: { at, unknownSteps: 0, cause: "cancel" } };
     let bytes = 0;
     const batch = steps.slice(next, next + Math.min(width, limits.steps)).filter((step, i) => {
       bytes += bytesOf([step]);
@@ -103,7 +107,7 @@ export async function writeSteps(
         if (revision > 0) outcome.writes.push({ revision, keys: batch.flatMap(writtenBy) });
         next += batch.length;
         width *= 2;
-      } else if (!skips) return { ...outcome, stop: { at, doubtful: 0, cause: "conflict" } };
+      } else if (!skips) return { ...outcome, stop: { at, unknownSteps: 0, cause: "conflict" } };
       else if (batch.length > 1) width = smaller;
       else outcome.conflicts.push(steps[next++]!.key);
     } catch (thrown) {
@@ -113,8 +117,8 @@ export async function writeSteps(
       else if (batch.length > 1 && isTooLarge) limits.bytes = bytesOf(batch) / 2;
       else if (skips && isTooLarge) outcome.tooLarge.push(steps[next++]!.key);
       else {
-        const doubtful = error.outcome === "unknown" ? batch.length : 0;
-        return { ...outcome, stop: { at, doubtful, cause: error } };
+        const unknownSteps = error.outcome === "unknown" ? batch.length : 0;
+        return { ...outcome, stop: { at, unknownSteps, cause: error } };
       }
     }
   }

@@ -37,7 +37,9 @@ interface Found {
 }
 
 const ROWS_MAX = 100;
-/** A member reads all changes of these revisions, whatever their keys. */
+/**
+ * How many revisions are searched at first. A member reads all of their changes, whatever the keys.
+ */
 const FIRST_REVISIONS = 10_000;
 const VALUE_BYTES_MAX = 8_000_000;
 const PAINT_INTERVAL_MS = 500;

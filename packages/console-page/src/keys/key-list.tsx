@@ -18,7 +18,10 @@ const REFRESH_MS = 3000;
 const MARK_MS = 15_000;
 const PAGE_STARTS_MAX = 1000;
 
-/** For the start of a page, that of the one before. Upstream cannot read backward cheaply. */
+/**
+ * Maps the start of a page to that of the previous one, because upstream cannot read backward
+ * cheaply.
+ */
 const previousStarts = new Map<string, string>();
 
 export function KeyList({ prefix, revision }: { prefix: Key; revision: number }) {
@@ -237,7 +240,7 @@ function TimeLeft({ endMs }: { endMs: number | undefined }) {
   return <span role="timer">{clock(Math.max(0, Math.ceil((endMs - now) / 1000)))}</span>;
 }
 
-/** One request at a time, which leaves the browser's other connections free. */
+/** Sends one request at a time, which leaves the browser's other connections free. */
 async function readLeaseEnds(ids: readonly bigint[], signal: AbortSignal) {
   const ends = new Map<bigint, number>();
   for (const id of ids) {

@@ -4,7 +4,7 @@ import { keyBytes, keyString, strictUtf8String, utf8Bytes } from "@etcd-ts/base"
 
 /** One character for each byte, so that string comparison is etcd's order. */
 export type Key = string;
-/** Half-open. */
+/** A range of keys that includes `from` and excludes `to`. */
 export type Span = readonly [from: Key, to: Key];
 
 /** Greater than every key. */
@@ -73,7 +73,7 @@ export function parseKey(text: string): Key {
   );
 }
 
-/** For display only: a key can have a megabyte. */
+/** Shortens a key for display, because it can have a megabyte. */
 export const shortKey = (key: Key) =>
   key.length > 300 ? `${formatKey(key.slice(0, 300))}…` : formatKey(key);
 

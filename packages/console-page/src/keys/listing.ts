@@ -13,7 +13,7 @@ import { type Preview, previewOf } from "./value-preview.ts";
 export interface Query {
   readonly prefix: Key;
   readonly order: "name" | "recent" | "largest";
-  /** 0 is the present. */
+  /** The revision to read, or 0 for the current one. */
   readonly revision: number;
   /** The first key of the page, or its index in the other orders. */
   readonly from: string;
@@ -36,7 +36,7 @@ export interface Row {
 /** The first keys in an order that etcd does not store. */
 interface Ranking {
   readonly rows: readonly Row[];
-  /** Only a sorted one is cheap enough to repeat. */
+  /** How the order was found. Only "sorted" is cheap enough to repeat. */
   readonly method: "sorted" | "estimating" | "estimated" | "scanning" | "scanned";
   readonly keysRead?: number;
 }
@@ -55,12 +55,12 @@ export interface Listing {
 
 export const PAGE_ROWS = 50;
 const RANKED_ROWS = 2 * PAGE_ROWS;
-/** For each refresh. The values beyond it are read by later ones. */
+/** How many bytes of values one refresh reads. Later refreshes read the rest. */
 const VALUE_BYTES_MAX = 8_000_000;
 /** Upstream loads a whole range to sort it, and the size of a value is known only by reading it. */
 const SMALL_PREFIX_KEYS = 2000;
 const SCAN_MAX = { keys: 20_000, bytes: 32_000_000 };
-/** The member shortens longer names. */
+/** In its estimate of sizes, the member shortens keys that are longer than this. */
 const ESTIMATED_KEY_BYTES_MAX = 511;
 const PAINT_INTERVAL_MS = 250;
 
@@ -220,7 +220,10 @@ async function estimateSizes({ prefix, reader, signal, rowOf }: Context): Promis
   return { rows: rows.sort(bySize), method: "estimated" };
 }
 
-/** Our members reject this request without doing any work. Upstream does not know the method. */
+/**
+ * Whether the member runs this server, which rejects the request without doing any work. Upstream
+ * does not know the method.
+ */
 async function isOurs(signal: AbortSignal): Promise<boolean> {
   isOurServer ??= await etcd.raw.usage.prefixes({ limit: 0 }, { signal }).then(
     () => true,

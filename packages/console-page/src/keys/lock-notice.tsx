@@ -4,7 +4,9 @@ import { Notice } from "../ui/elements.tsx";
 import { t } from "../ui/locale.ts";
 import { type Key, shortKey } from "./key.ts";
 
-/** The name of such a key ends with its lease. */
+/**
+ * The key of a lock or an election is recognized by its name, which ends with the ID of its lease.
+ */
 export function LockNotice({ keys }: { keys: readonly { key: Key; lease: bigint }[] }) {
   const found = keys.find(({ key, lease }) => lease !== 0n && key.endsWith(`/${lease.toString(16)}`));
   if (found === undefined) return null;

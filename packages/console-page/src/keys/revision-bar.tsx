@@ -38,7 +38,8 @@ export function RevisionBar({ revision, children }: Parent & { revision: number 
     reloadOn: revision,
   });
   const { oldest = revision, current = revision } = loaded.data ?? {};
-  // Not properties, which each refresh would reset while the user types or drags.
+  // The values are set through refs. As properties, each refresh would reset them while the user
+  // types or drags.
   const [field, slider] = [useRef<HTMLInputElement>(null), useRef<HTMLInputElement>(null)];
   useLayoutEffect(() => {
     field.current!.value = slider.current!.value = String(revision);

@@ -11,7 +11,7 @@ import { type Key, parseKey, prefixSpan, shortKey } from "./key.ts";
 
 interface Scope {
   readonly prefix: Key;
-  /** 0 is the present. */
+  /** The revision to search, or 0 for the current one. */
   readonly revision: number;
 }
 
@@ -96,7 +96,8 @@ function Matches({ prefix, revision, text, keysOnly }: Scope & { text: string; k
             ? [0, 2 * CONTEXT_BYTES]
             : [Math.max(0, at - CONTEXT_BYTES), at, after, after + CONTEXT_BYTES];
         const excerpt = cuts.slice(1).map((cut, i) => readable(pair.value.subarray(cuts[i], cut)));
-        if (matches.push({ key, excerpt }) === MATCHES_MAX) break;
+        matches.push({ key, excerpt });
+        if (matches.length === MATCHES_MAX) break;
       }
       setProgress({ matches, scanned, total });
       if (matches.length === MATCHES_MAX) return {};

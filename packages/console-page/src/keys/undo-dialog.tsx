@@ -1,15 +1,24 @@
 /** Undoing changes and restoring a version, with the code of `etcdctl undo`. */
 
 import { keyBytes, keyString } from "@etcd-ts/base";
-import { applyUndo, type Change, leaseExists, phaseOf, planUndo, revisionsName } from "@etcd-ts/ops/undo";
+import {
+  applyUndo,
+  kubernetesRisks,
+  leaseExists,
+  phaseOf,
+  planUndo,
+  revisionsName,
+  type UndoChange,
+  type UndoPlan,
+} from "@etcd-ts/ops/undo";
+import { useMemo } from "preact/hooks";
 import { editableSpans, etcd } from "../session.ts";
 import { Dialog, type Fields, Message } from "../ui/dialog.tsx";
 import { Await, KeyGroup, Notice } from "../ui/elements.tsx";
 import { keyCount, number, t } from "../ui/locale.ts";
 import { useLoad } from "../ui/use-load.ts";
 import type { Version } from "../value/versions.ts";
-import { contains, decodeSpan, encodeSpan, intersect, type Key, type Span, union } from "./key.ts";
-import { KubernetesNotice } from "./kubernetes-notice.tsx";
+import { contains, decodeSpan, encodeSpan, intersect, type Key, type Span, shortKey, union } from "./key.ts";
 import { LockNotice } from "./lock-notice.tsx";
 
 /**
@@ -176,7 +185,10 @@ function UndoDialog({ parts, missing }: UndoProps) {
   );
 }
 
-/** A watch cannot tell a browser that a revision has no event in a span. */
+/**
+ * Whether a revision has changed a span. It uses reads, because a watch cannot tell a browser that
+ * a revision has no event there.
+ */
 async function hasWritten(revision: number, span: Span, signal: AbortSignal): Promise<boolean> {
   const read = (fields: object) => etcd.raw.kv.range({ ...encodeSpan(span), ...fields }, { signal });
   const before = await read({ revision: revision - 1, countOnly: true });
@@ -184,7 +196,7 @@ async function hasWritten(revision: number, span: Span, signal: AbortSignal): Pr
   return (await read({ revision, minModRevision: revision, keysOnly: true, limit: 1 })).kvs.length > 0;
 }
 
-const kindOf = ({ state, old, modRevision }: Change) =>
+const kindOf = ({ state, old, modRevision }: UndoChange) =>
   state !== "pending" ? state : !old ? "delete" : modRevision === 0 ? "create" : "update";
 
 /** Writes the value of `old` if `current` is still current. Returns its revisions, or undefined. */
@@ -199,10 +211,39 @@ export async function restoreVersion(
   const lease =
     current?.lease ?? (old.lease !== 0n && (await leaseExists(cluster, old.lease)) ? old.lease : 0n);
   const modRevision = current?.modRevision ?? 0;
-  const change: Change = { key, old: { value: old.value, lease }, modRevision, state: "pending" };
+  const change: UndoChange = { key, old: { value: old.value, lease }, modRevision, state: "pending" };
   const range = { key, rangeEnd: new Uint8Array() };
   // The user has chosen this version, whatever has been deleted since.
   const plan = { range, changes: [change], revision: Infinity, isHistoryComplete: true };
   const revisions = await applyUndo(cluster, plan);
   return change.state === "done" ? revisions : undefined;
+}
+
+/** Warns before an undo writes Kubernetes objects that are being deleted, or may be. */
+function KubernetesNotice({ plans }: { plans: readonly UndoPlan[] | undefined }) {
+  const { terminating, unknown } = useMemo(
+    () => kubernetesRisks(plans?.flatMap(({ changes }) => changes) ?? []),
+    [plans],
+  );
+  if (terminating.length + unknown.length === 0) return null;
+  const named = (all: UndoChange[]) =>
+    `${keyCount(all.length)} (${shortKey(keyString(all[0]!.key))}${all.length > 1 ? ", …" : ""})`;
+  return (
+    <Notice>
+      {terminating.length > 0 &&
+        t(
+          `Kubernetes objects with a deletionTimestamp: ${named(terminating)}. `,
+          `带有 deletionTimestamp 的 Kubernetes 对象：${named(terminating)}。`,
+        )}
+      {unknown.length > 0 &&
+        t(
+          `Encrypted or unreadable Kubernetes objects, which may have a deletionTimestamp: ${named(unknown)}. `,
+          `已加密或无法读取、可能带有 deletionTimestamp 的 Kubernetes 对象：${named(unknown)}。`,
+        )}
+      {t(
+        "Kubernetes deletes such an object again, with everything that it contains or owns. Restore a version from before the deletion began.",
+        "Kubernetes 会再次删除这类对象及其包含或拥有的所有对象。请恢复删除开始之前的版本。",
+      )}
+    </Notice>
+  );
 }

@@ -169,7 +169,7 @@ export function Failure({ error, children }: Parent & { error: unknown }) {
   );
 }
 
-/** An error or its message. In Chinese, the original follows, because people search for it. */
+/** An error or its message. In Chinese, the English text follows, because people search for it. */
 export function ErrorText({ error, children }: Parent & { error: unknown }) {
   const message = errorMessage(error);
   // The page's own errors are in its language already.
@@ -301,7 +301,7 @@ export function Path({ path, view }: { path: Key; view?: string }) {
   );
 }
 
-/** The type keeps a browser from ever rendering the content. */
+/** Saves a file. Its MIME type keeps a browser from ever rendering the content. */
 export function download(name: string, parts: readonly (Blob | Uint8Array)[]): void {
   const url = URL.createObjectURL(new Blob(parts as BlobPart[], { type: "application/octet-stream" }));
   Object.assign(document.createElement("a"), { href: url, download: name }).click();

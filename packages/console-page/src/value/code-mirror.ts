@@ -120,7 +120,9 @@ function extensionsOf({ label, onEdit }: Pane, format: Format) {
   ];
 }
 
-/** kubectl hides them too. They are often longer than the rest of the object. */
+/**
+ * Folds `managedFields`, as kubectl hides them. They are often longer than the rest of the object.
+ */
 function foldManagedFields(view: EditorView): void {
   const match = /(?<=^ {2}managedFields:)(\n {4}.*)+/m.exec(view.state.sliceDoc());
   if (match)

@@ -120,7 +120,8 @@ export function Edit({ name, original, current, shownAs, onEnd }: EditProps) {
       if (event.repeat) return;
       const dialog = document.querySelector("dialog");
       if (dialog === null) review();
-      // A habit must not answer a warning.
+      // The shortcut confirms only a harmless dialog, so that nobody dismisses a warning out of
+      // habit.
       else if (dialog.querySelector(".difference"))
         dialog.querySelector<HTMLElement>(".primary:not(.danger)")?.click();
     }

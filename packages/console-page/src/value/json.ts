@@ -4,7 +4,9 @@
  */
 
 const INDENT_MAX = 32;
-/** With the white space before it. An unterminated string is a lone quotation mark. */
+/**
+ * Matches a token and the white space before it. An unterminated string is a lone quotation mark.
+ */
 const TOKEN = /([ \t\r\n]*)("[^"\\]*(?:\\.[^"\\]*)*"|[^ \t\r\n{}[\],:"]+|[^ \t\r\n]|$)/g;
 
 export function isJson(text: string): boolean {
@@ -27,7 +29,9 @@ export function indentJson(text: string, unit = "  ", newLine = "\n"): string {
   });
 }
 
-/** What is edited of the valid `stored`: its own lines if it has several. */
+/**
+ * The text to edit for valid JSON: as it is stored if it has several lines, and otherwise indented.
+ */
 export const editableJson = (stored: string) =>
   stored.trim().includes("\n") ? stored.trim() : indentJson(stored);
 

@@ -164,7 +164,8 @@ interface KeyProps {
 function History({ name, current, format }: KeyProps & { format: Format | undefined }) {
   const { revision, until } = route.value.parameters;
   const from = Number(until) || 0;
-  // One more than is listed, for the last difference. The list holds still on a busy key.
+  // One more version is read than is listed, for the last difference. The list does not move on a
+  // busy key.
   const history = useLoad<KeyHistory>(
     (signal, show) => readVersions(name, from, HISTORY_PAGE + 1, signal, show),
     [from],

@@ -12,7 +12,7 @@ export type Version = Omit<KeyValue, "key">;
 
 interface Live {
   readonly current: Version | undefined;
-  /** Outlasts a deletion. */
+  /** The last version that was seen. Unlike `current`, it remains after a deletion. */
   readonly latest: Version | undefined;
 }
 

@@ -10,8 +10,14 @@
 
 import { statSync } from "node:fs";
 import type { Worker } from "node:worker_threads";
-import type { Logger } from "@etcd-ts/base";
-import { removeCheckpoint } from "@etcd-ts/mvcc";
+import { HERE, type Logger } from "@etcd-ts/base";
+import {
+  CheckpointReader,
+  type CheckpointRequirements,
+  INDEX_SHAPE,
+  type ReadCheckpoint,
+  removeCheckpoint,
+} from "@etcd-ts/mvcc";
 import {
   forceNewCluster,
   type LogSettings,
@@ -37,7 +43,6 @@ import {
   walExists,
 } from "@etcd-ts/storage";
 import { type DatabaseListener, DatabaseThreads } from "./database.ts";
-import { StartCheckpoint } from "./start-checkpoint.ts";
 import { logWalRepair, type StartLogger } from "./start-logger.ts";
 
 export interface MemberConfig extends MemberSettings, Omit<LogSettings, "wal"> {
@@ -216,5 +221,48 @@ class DirectoryWait {
 
   end(): void {
     clearTimeout(this.timer);
+  }
+}
+
+/**
+ * The index checkpoint at a start. Its own thread reads it while database and log are opened, and
+ * then adds the newer records of the database. If there is no checkpoint, or if it does not match,
+ * all records are read.
+ */
+class StartCheckpoint {
+  private readonly reader: CheckpointReader | undefined;
+  private readonly log: Logger;
+
+  constructor(disk: Disk, path: string, settings: MemberSettings, log: Logger) {
+    this.log = log;
+    const hashSeed = settings.random.uint32();
+    if (settings.checkpointPace !== undefined && disk.exists(path))
+      this.reader = new CheckpointReader(path, { ...INDEX_SHAPE, hashSeed });
+  }
+
+  abandon(): void {
+    this.reader?.abandon();
+  }
+
+  /** Returns undefined if all records must be read. */
+  async complete(
+    isReceived: boolean,
+    demand: () => CheckpointRequirements,
+  ): Promise<ReadCheckpoint | undefined> {
+    if (this.reader === undefined) return undefined;
+    if (isReceived) {
+      this.abandon();
+      return undefined;
+    }
+    const { ready, reason } = await this.reader.complete(demand());
+    if (ready === undefined)
+      this.log.info(HERE, "ignored the index checkpoint; reading the whole database", {
+        reason,
+      });
+    else
+      this.log.debug(HERE, "restored the index from its checkpoint", {
+        "added-records": ready.added,
+      });
+    return ready;
   }
 }

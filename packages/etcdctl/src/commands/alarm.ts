@@ -40,7 +40,7 @@ function alarmOutput(response: AlarmResponse, hex: boolean): Printable {
   };
 }
 
-/** The etcdctl of 3.7.1 prints two blanks. */
+/** The line has two spaces between its fields, like that of upstream's etcdctl 3.7.1. */
 function alarmLine({ memberId, alarm }: AlarmMember): string {
   return `memberID:${memberId}  alarm:${alarmName(alarm)}\n`;
 }

@@ -40,7 +40,7 @@ const DATA_LOADS: readonly Load[] = [
 ];
 const KEY_BYTES = 256;
 const VALUE = Buffer.alloc(1024);
-/** In one request. */
+/** The most keys that one request deletes. */
 const DELETED_KEYS_MAX = 50_000;
 const PERF_SECONDS = 60;
 const SLOWEST_SECONDS_MAX = 0.5;
@@ -70,7 +70,7 @@ function loadOf(session: CheckSession, loads: readonly Load[]): Load {
   return load;
 }
 
-/** Of upstream's length, in random order. */
+/** Returns a random key of the length that upstream uses. */
 function newKey(prefix: string): Buffer {
   const key = Buffer.alloc(Buffer.byteLength(prefix) + KEY_BYTES);
   return randomFillSync(key, key.write(prefix), 8);
@@ -110,8 +110,8 @@ async function cleanUp(session: CheckSession, prefix: string): Promise<void> {
 }
 
 /**
- * In parts, because a member gives up a request that takes some seconds. Returns the revision of
- * the last one.
+ * Deletes the keys in batches, because a member gives up a request that takes some seconds. Returns
+ * the revision of the last batch.
  */
 async function deleteKeys(session: Session, prefix: string): Promise<number> {
   const all = keyRange([prefix], { prefix: true, fromKey: false });
@@ -163,7 +163,7 @@ interface Measured {
   readonly errors: ReadonlyMap<string, number>;
 }
 
-/** The clients write in turns, at an even rate. A client that is late writes without pauses. */
+/** The clients write round-robin, at an even rate. A client that is late writes without pauses. */
 async function write(session: Session, load: Load, prefix: string, signal: AbortSignal): Promise<Measured> {
   const clients = await session.clientOfEach();
   const seconds: number[] = [];

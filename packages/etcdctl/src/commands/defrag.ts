@@ -20,7 +20,10 @@ export const defragCommand: Command = command({
     const dataDir = session.flags["data-dir"];
     if (dataDir !== "") return runEtcdutl(["defrag"], ["--data-dir", dataDir]);
     let failures = 0;
-    for (const endpoint of await endpointsOf(session)) if (!(await defragment(session, endpoint))) failures++;
+    for (const endpoint of await endpointsOf(session)) {
+      const succeeded = await defragment(session, endpoint);
+      if (!succeeded) failures++;
+    }
     if (failures > 0) throw new CommandError(EXIT_ERROR, "");
   }),
 });

@@ -15,7 +15,7 @@ import { badArguments, checkRangeArguments, keyRange } from "./arguments.ts";
 import { keyValueLines } from "./get.ts";
 
 /** Time to cancel before a range is deleted without `--range`. */
-const SECOND_THOUGHT_MS = 2000;
+const CANCEL_DELAY_MS = 2000;
 
 const FLAGS = {
   prefix: ["bool", false, "delete keys with matching prefix"],
@@ -45,7 +45,7 @@ export const delCommand: Command = command({
           "Please interrupt the command within next 2 seconds to cancel. " +
           "You can provide `--range` flag to avoid the delay.\n",
       );
-      await sleep(SECOND_THOUGHT_MS);
+      await sleep(CANCEL_DELAY_MS);
     }
     session.print(deleteOutput(await session.unary(KVService.methods.deleteRange, request), session.hex));
   }),

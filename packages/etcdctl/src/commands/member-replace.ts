@@ -48,15 +48,18 @@ class NotReady extends Error {}
 const { memberList, memberAdd, memberPromote, memberRemove } = ClusterService.methods;
 const { status, moveLeader, alarm } = MaintenanceService.methods;
 const RETRY_MS = 500;
-/** Only guards against a wrong ID: the operator has declared the member dead. */
+/** This short probe only guards against a wrong ID: the operator has declared the member dead. */
 const DEAD_PROBE_MS = 3000;
 const LAG_MS_MAX = 1000;
-/** Added to the command timeout, because a hash reads the whole database. */
+/** This is added to the command timeout, because a hash reads the whole database. */
 const HASH_MS = 600_000;
 const REPAIR = `Find the member that differs with "etcdctl endpoint hashkv --cluster". Stop it, run "etcdutl repair" on it with --from-peer for one of the majority, start it, and run "etcdctl alarm disarm". Also remove any member that this command has added: it may have copied the corrupt data.`;
-/** Enough to outlast an election. Once the plan is printed, attempts are unlimited. */
+/** These attempts outlast an election. Once the plan is printed, attempts are unlimited. */
 const FIRST_SURVEY_ATTEMPTS = 5;
-/** The survey was outdated, or a member is still catching up. */
+/**
+ * These errors are retried. They mean that the survey was outdated, or that a member is still
+ * catching up.
+ */
 const RETRIED: readonly RequestError["errorName"][] = [
   "peerUrlExist",
   "memberNotFound",
@@ -292,7 +295,10 @@ class Replacer {
     return { members, leader };
   }
 
-  /** Advertised URLs may be unreachable from here, or lead to another member, as localhost does. */
+  /**
+   * Finds an endpoint at which this member responds. Its advertised URLs may be unreachable from
+   * here, or lead to another member, as localhost does.
+   */
   private async locate(member: Member): Promise<string | undefined> {
     const isDead = this.replacement.isDead && member.id === this.replacement.oldId;
     if (member.name === "" || (isDead && this.hasPlan)) return undefined;

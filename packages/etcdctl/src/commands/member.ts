@@ -47,7 +47,7 @@ function changeOutput<T extends MembersResponse>(
   };
 }
 
-/** With ids in hexadecimal. */
+/** Formats the response as JSON with IDs in hexadecimal. */
 function hexJson({ header, member, members }: MembersResponse): string {
   const { clusterId = 0n, memberId: own = 0n, revision = 0, raftTerm = 0 } = header ?? {};
   return jsonText({

@@ -25,13 +25,13 @@ const SIGNALS: Readonly<Partial<Record<NodeJS.Signals, string>>> = {
   SIGSEGV: "segmentation fault",
   SIGTERM: "terminated",
 };
-/** Go's -1. */
+/** Go reports the exit code -1 for a program that a signal has ended. */
 const EXIT_BY_SIGNAL = 255;
 const KILL_DELAY_MS = 5000;
 
-/** They would end etcdctl, and its lock would expire under the program. */
+/** These signals would end etcdctl, and its lock would expire while the program still runs. */
 const FORWARDED_SIGNALS = ["SIGHUP", "SIGQUIT", "SIGABRT", "SIGSYS", "SIGTRAP", "SIGSTKFLT"] as const;
-/** The same, but a Go program ignores these. */
+/** These signals would end etcdctl too, but a Go program ignores them. */
 const IGNORED_SIGNALS = ["SIGUSR2", "SIGALRM", "SIGVTALRM", "SIGPROF", "SIGIO", "SIGPWR", "SIGXCPU"] as const;
 
 /**

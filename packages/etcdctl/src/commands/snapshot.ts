@@ -137,7 +137,7 @@ function logOpened(): void {
   logLine(HERE, "info", LOGGER, "opened snapshot stream; downloading", {});
 }
 
-/** Returns the text for the user. */
+/** Logs the failure as upstream does, and returns the error text for the user. */
 function logFailure(error: EtcdError, isFirst: boolean): string {
   const status = describeStatus(error.status);
   if (isUnsent(error)) {

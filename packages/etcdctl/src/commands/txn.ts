@@ -72,7 +72,8 @@ Keys are compared by value, create, mod or ver, with =, !=, < or >. Requests are
     // In pasted text, the line after a mistake is not its correction.
     if (hasSkippedLine) {
       process.stderr.write("Run the transaction without the rejected lines? [y/N] ");
-      if ((await nextLine())?.trim() !== "y") throw new CommandError(EXIT_BAD_INPUT, "txn canceled");
+      const answer = await nextLine();
+      if (answer?.trim() !== "y") throw new CommandError(EXIT_BAD_INPUT, "txn canceled");
     }
     const request = { compare, success, failure };
     const response = await session.unary(KVService.methods.txn, request, { unlimited: true });
@@ -126,7 +127,7 @@ function withDefaults<K extends keyof typeof REQUEST_CODECS>(
   request: Parameters<(typeof REQUEST_CODECS)[K]["create"]>[0],
 ): ReturnType<(typeof REQUEST_CODECS)[K]["create"]> {
   const codec = REQUEST_CODECS[kind];
-  // Codec and request have the same type, but the table does not preserve the connection.
+  // The codec and the request have the same type, but the compiler loses that in the table lookup.
   return codec.create(request as never) as ReturnType<(typeof REQUEST_CODECS)[K]["create"]>;
 }
 

@@ -72,12 +72,16 @@ async function sample(cluster: Cluster, range: Range): Promise<KeyValue[]> {
   let bytes = 0;
   for await (const each of readKeys(cluster, range, 0)) {
     bytes += each.key.length + each.value.length;
-    if (samples.push(each) === SAMPLES_MAX.keys || bytes > SAMPLES_MAX.bytes) break;
+    samples.push(each);
+    if (samples.length === SAMPLES_MAX.keys || bytes > SAMPLES_MAX.bytes) break;
   }
   return samples;
 }
 
-/** Throws unless the program succeeds: keys after a cut would look as if they never existed. */
+/**
+ * Runs `etcdutl undo-source`, and throws unless it succeeds: keys missing from truncated output
+ * would look as if they had never existed.
+ */
 async function* run(request: SourceRequest, signal: AbortSignal): AsyncGenerator<SourceLine, undefined> {
   const child = spawn(etcdutlPath(), ["undo-source"], { stdio: ["pipe", "pipe", "inherit"], signal });
   const ended = once(child, "close").catch((error) => [error.message]);

@@ -12,13 +12,13 @@ import {
 } from "@etcd-ts/command-line";
 import {
   applyUndo,
-  type Change,
   type Cluster,
   EVERYTHING,
   kubernetesRisks,
-  type Plan,
   planUndo,
   revisionsName,
+  type UndoChange,
+  type UndoPlan,
 } from "@etcd-ts/ops/undo";
 import { nextLine } from "../input/lines.ts";
 import { quoted } from "../output/text.ts";
@@ -103,7 +103,7 @@ function validate({ flags, format }: Session<Flags>, args: readonly string[]): v
     throw badArguments("--timeline, --secret-file and --identity-file need --from-backup");
 }
 
-async function makePlan(cluster: Cluster, flags: Flags, args: readonly string[]): Promise<Plan> {
+async function makePlan(cluster: Cluster, flags: Flags, args: readonly string[]): Promise<UndoPlan> {
   const { "from-snapshot": snapshot, "from-backup": backup, "identity-file": identityFile, timeline } = flags;
   const range = args.length > 0 ? keyRange(args, { prefix: flags.prefix, fromKey: false }) : EVERYTHING;
   const last = flags["last-revision"] || flags.revision || undefined;
@@ -124,7 +124,7 @@ async function makePlan(cluster: Cluster, flags: Flags, args: readonly string[])
   }
 }
 
-async function confirmAndApply(cluster: Cluster, plan: Plan, flags: Flags): Promise<void> {
+async function confirmAndApply(cluster: Cluster, plan: UndoPlan, flags: Flags): Promise<void> {
   const say = (text: string) => void process.stdout.write(text);
   const { changes, isHistoryComplete } = plan;
   const pending = changes.filter(({ state }) => state === "pending");
@@ -137,8 +137,8 @@ async function confirmAndApply(cluster: Cluster, plan: Plan, flags: Flags): Prom
   if (!flags.yes) {
     if (!process.stdin.isTTY) throw badArguments("nothing was changed; pass --yes to apply the plan");
     process.stderr.write("Apply this plan? [y/N] ");
-    if (!/^y(es)?$/i.test((await nextLine())?.trim() ?? ""))
-      throw new CommandError(EXIT_ERROR, "nothing was changed");
+    const answer = await nextLine();
+    if (!/^y(es)?$/i.test(answer?.trim() ?? "")) throw new CommandError(EXIT_ERROR, "nothing was changed");
   }
   const progress = new Progress("Writing");
   try {
@@ -160,8 +160,8 @@ async function confirmAndApply(cluster: Cluster, plan: Plan, flags: Flags): Prom
     throw new Error(`${keyCount(tooLarge)} could not be written; raise --max-request-bytes on the members`);
 }
 
-function listing(changes: readonly Change[], flags: Flags): string {
-  const kindOf = ({ state, old, modRevision }: Change) =>
+function listing(changes: readonly UndoChange[], flags: Flags): string {
+  const kindOf = ({ state, old, modRevision }: UndoChange) =>
     state !== "pending" ? state : !old ? "delete" : modRevision === 0 ? "create" : "update";
   const groups = Object.entries(KINDS).map(([kind, title]) =>
     group(
@@ -173,7 +173,7 @@ function listing(changes: readonly Change[], flags: Flags): string {
   return groups.join("");
 }
 
-function kubernetesWarnings(changes: readonly Change[], flags: Flags): string {
+function kubernetesWarnings(changes: readonly UndoChange[], flags: Flags): string {
   const { terminating, unknown } = kubernetesRisks(changes);
   if (terminating.length + unknown.length === 0) return "";
   const first = terminating.reduce((min, { oldRevision }) => Math.min(min, oldRevision!), Infinity);
@@ -192,7 +192,7 @@ function kubernetesWarnings(changes: readonly Change[], flags: Flags): string {
 }
 
 /** Empty if there are no changes. */
-function group(title: string, all: readonly Change[], flags: Flags): string {
+function group(title: string, all: readonly UndoChange[], flags: Flags): string {
   if (all.length === 0) return "";
   const shown = flags["show-all"] ? all : all.slice(0, KEYS_SHOWN);
   const lines = [

@@ -167,7 +167,7 @@ function watchOutput(response: WatchResponse, hex: boolean): Printable {
     fields: () => `${headerFields(header, hex)}${events.map((event) => eventFields(event, hex)).join("")}`,
     json: () =>
       jsonText({
-        // A user without the right to watch gets no information about the cluster.
+        // A user without permission to watch gets no information about the cluster.
         Header: messageJson(
           "etcdserverpb.ResponseHeader",
           canceled && compactRevision === 0 ? {} : (header ?? {}),

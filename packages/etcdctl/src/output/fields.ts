@@ -12,7 +12,7 @@ export function idField(name: string, id: bigint, hex: boolean): string {
   return field(name, hex ? hexId(id) : id);
 }
 
-/** With sixteen digits. */
+/** Formats an ID as sixteen hexadecimal digits. */
 export function hexId(id: bigint): string {
   return BigInt.asUintN(64, id).toString(16).padStart(16, "0");
 }

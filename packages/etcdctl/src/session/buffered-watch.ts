@@ -8,7 +8,7 @@ import type { WatchCreateRequest, WatchResponse } from "@etcd-ts/proto";
 
 /** Beyond this, flow control stops the member, and the watch depends on its history. */
 const BUFFERED_BYTES_MAX = 256 * 1024 * 1024;
-/** Counted for each response and each event, so that tiny ones are bounded too. */
+/** This is added to the size of each response and each event, so that tiny ones are bounded too. */
 const OVERHEAD_BYTES = 512;
 
 export class BufferedWatch {

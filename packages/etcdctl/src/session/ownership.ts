@@ -47,7 +47,7 @@ export async function whileOwning(
   try {
     const ticket = await Promise.race([queue.join(lease.id, value, signal).catch(fail), lost]);
     hasJoined = true;
-    const own = await Promise.race([queue.waitForTurn(ticket, signal).catch(fail), lost]);
+    const own = await Promise.race([queue.waitUntilFirst(ticket, signal).catch(fail), lost]);
     if (own === undefined || lease.signal.aborted) throw expired;
     let isDeleted = false;
     const onDeleted = () => {

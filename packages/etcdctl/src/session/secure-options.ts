@@ -60,7 +60,7 @@ function read(path: string): Buffer | undefined {
   }
 }
 
-/** In the form for `node:tls`. */
+/** Converts the settings to the options of `node:tls`. */
 export function tlsOptions({ ca, cert, key, skipsVerification, serverName }: SecureOptions) {
   return {
     ...(ca === undefined ? {} : { ca }),

@@ -25,7 +25,9 @@ import { askPassword } from "./prompt.ts";
 import { secureOptions, tlsOptions } from "./secure-options.ts";
 
 export const EXIT_BAD_CONNECTION = 2;
-/** Like other gRPC clients: servers end connections that are pinged more often. */
+/**
+ * The shortest interval, as in other gRPC clients. Servers end connections that ping more often.
+ */
 const KEEPALIVE_MS_MIN = 10_000;
 const REQUEST_BYTES_MAX = 2 * 1024 * 1024;
 const RECEIVE_BYTES_MAX = 2 ** 31 - 1;
@@ -77,13 +79,17 @@ export class Session<Values = unknown> {
   async client(): Promise<Client> {
     if (this.clientMade !== undefined) return this.clientMade;
     const endpoints = await this.endpoints();
-    // Scripts share one list of endpoints. Their runs do not all load the first one.
+    // Scripts share one list of endpoints. A random start keeps their runs from all loading the
+    // first.
     const first = Math.floor(Math.random() * endpoints.length);
     this.clientMade = await this.connect(beginningAt(first, endpoints), await this.credentials());
     return this.clientMade;
   }
 
-  /** One for each endpoint, to load them all. A client leaves its endpoint only if that fails. */
+  /**
+   * Creates a client for each endpoint, to load them all. A client leaves its endpoint only if that
+   * fails.
+   */
   async clientOfEach(): Promise<readonly Client[]> {
     const [endpoints, credentials] = [await this.endpoints(), await this.credentials()];
     return Promise.all(endpoints.map((_, i) => this.connect(beginningAt(i, endpoints), credentials)));
@@ -142,7 +148,7 @@ export class Session<Values = unknown> {
     }
   }
 
-  /** Errors have the texts for users. */
+  /** Makes a call, and converts its error to the text for users. */
   async unary<Request, Response>(
     method: Method<Request, Response>,
     request: Partial<Request>,

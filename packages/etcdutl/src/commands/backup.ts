@@ -31,7 +31,7 @@ import { connectTo, liveCluster } from "./live-cluster.ts";
 
 const TIME_FORMS = "a time such as 2030-01-31T12:00:00Z, or an age such as 10m";
 const BUMP = 1_000_000_000;
-/** Permanent. 1 means that the check itself failed. */
+/** The exit codes of a check, which are permanent. Code 1 means that the check itself failed. */
 const CHECK_EXIT_CODES = { ok: 0, "too-old": 2, "not-restorable": 3 };
 
 const KEY_FLAGS = {
@@ -169,7 +169,7 @@ type Context<T extends FlagTable> = Invocation<ValuesOf<T>> & Awaited<ReturnType
 interface Output {
   readonly json: unknown;
   readonly text: string;
-  /** Thrown after the output is printed. */
+  /** An error that is thrown after the output is printed. */
   readonly failure?: CommandError | undefined;
 }
 

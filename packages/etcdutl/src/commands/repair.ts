@@ -138,11 +138,15 @@ function peerUrlOf({ evidence: { id, membership } }: Repair): string | undefined
   return peers?.flatMap(({ clientUrls }) => clientUrls)[0];
 }
 
-/** The member could not open the files that root has created. */
+/**
+ * Gives the files that root has created to the WAL's owner. Otherwise the member could not open
+ * them.
+ */
 function returnToOwner({ member, snap, wal }: DataDirectory): void {
   const { uid, gid } = statSync(wal);
   if (uid === 0) return;
-  // Only these names, because the owner could make a directory a link to any other.
+  // Only files with a member's names change owner, because the owner could replace a directory with
+  // a link to any other.
   const isOwn = (name: string) => /^(db|[0-9a-f-]+\.(snap|snap\.db|wal|wal\.broken|tmp))$/.test(name);
   const files = [snap, wal].flatMap((path) =>
     readdirSync(path)
@@ -210,7 +214,7 @@ async function fetch(repair: Repair, flags: Flags, progress: Progress): Promise<
     flags["identity-file"],
   );
   const match = await examineBackup(repair, archive);
-  // A download can take long, and would not change this verdict.
+  // The WAL is checked first, since a download can take long and would not change this verdict.
   const isComplete = isWalComplete(repair.evidence);
   if (isComplete.value === "no")
     throw new WalError("damaged", repair.directory.wal, undefined, isComplete.reason);

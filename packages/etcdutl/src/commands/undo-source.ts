@@ -124,7 +124,7 @@ async function openBackup(
         sinceMs: restored.timeMs,
         onChange() {},
         onKey(key, at, isDelete, index) {
-          // Nothing after a gap, and nothing that a restore has abandoned.
+          // Changes after a gap are skipped, and so are those that a restore has abandoned.
           if (at <= revision || at > last + 1 || index > indexMax) return;
           last = Math.max(last, at);
           onEvent(key, at, isDelete);

@@ -49,7 +49,8 @@ export class DatabaseFile extends DatabaseReader {
 /** Returns undefined if another process has the file open for writing. */
 function openShared(disk: Disk, path: string): DiskFile | undefined {
   const file = disk.open(path, "read");
-  if (file.tryLock("flock-shared")) return file;
+  const hasLock = file.tryLock("flock-shared");
+  if (hasLock) return file;
   file.close();
   return undefined;
 }

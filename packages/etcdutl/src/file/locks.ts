@@ -13,7 +13,9 @@ export function waitFor<T>(timeout: number, take: () => T | undefined): T | unde
   const shouldRetry = retryFor(timeout === 0 ? Number.POSITIVE_INFINITY : timeout / NANOSECONDS_PER_MS);
   for (;;) {
     const taken = take();
-    if (taken !== undefined || !shouldRetry()) return taken;
+    if (taken !== undefined) return taken;
+    const hasWaited = shouldRetry();
+    if (!hasWaited) return undefined;
   }
 }
 

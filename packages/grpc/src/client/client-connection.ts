@@ -40,12 +40,15 @@ export interface CallHead {
 }
 
 const FRAME_TOO_LARGE = "http2: frame too large";
-/** "HTT", read as the length of a frame: the port speaks HTTP/1 only, like those for members. */
+/**
+ * The bytes "HTT" of an HTTP/1 response, read as the length of a frame. They show that the port
+ * speaks only HTTP/1, as peer ports do.
+ */
 const HTTP1_LENGTH = 0x485454;
 const HTTP1_RESPONSE = `http2: failed reading the frame payload: ${FRAME_TOO_LARGE}, note that the frame header looked like an HTTP/1.1 header`;
 /** `grpc-timeout` has at most eight digits. */
 const TIMEOUT_MS_MAX = 99_999_999;
-/** The fields before the timeout and the metadata, which may hold a secret. */
+/** The number of header fields before the timeout and the metadata, which may hold a secret. */
 const CONSTANT_FIELDS = 7;
 const CACHED_BLOCKS_MAX = 64;
 /** Headers have no flow control, and canceling a call does not take them back. */
@@ -256,7 +259,7 @@ export class ClientCall extends MessageStream {
   // ---- called by the connection -----------------------------------------------------------------
 
   takeHead(head: ResponseHead): void {
-    // Trailers say nothing of it, and messages can still wait when they come.
+    // Trailers do not repeat the encoding, and compressed messages may still be waiting.
     this.inflates ||= head.gzip;
     this.status = head.status;
     if (head.rejection !== undefined) this.giveUp(head.rejection);

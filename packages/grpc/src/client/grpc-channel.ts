@@ -150,7 +150,7 @@ export class GrpcChannel {
     return connection?.isReady ? connection.concurrentCallsMax : Number.POSITIVE_INFINITY;
   }
 
-  /** On the latest connection. */
+  /** The bytes received on the latest connection. */
   get bytesReceived(): number {
     return this.socket?.bytesRead ?? 0;
   }
@@ -405,8 +405,8 @@ class WaitingCall implements PendingCall {
   }
 
   /**
-   * Timers can fire up to a millisecond early. On a busy machine, the socket's error can be waiting
-   * behind the timer. It names the reason.
+   * Timers can fire up to a millisecond early, so the time is checked again. The call fails only
+   * after pending I/O, since a socket error that is waiting there gives a better reason.
    */
   private onTimeout(): void {
     const leftMs = this.endsMs - performance.now();

@@ -113,7 +113,7 @@ class ChannelCall implements PendingCall, StreamSink {
 
   abort({ code, text }: CallStatus): void {
     this.call?.cancel();
-    // A status stands unless responses before it are discarded.
+    // The server's status is kept, unless the abort discards responses that came before it.
     if (this.status === undefined || this.responses.length > 0)
       this.onEndOfCall({ code, message: text }, true);
   }

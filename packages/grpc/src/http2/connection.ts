@@ -47,7 +47,7 @@ export interface ConnectionHost extends DeadlineHost {
   readonly turnIsOverrun: boolean;
   /** Output is waiting: call `endTurn` at the end of this turn. */
   onOutput(): void;
-  /** The output has reached the size of a turn: write it now. */
+  /** The output has reached the limit for one turn: write it now. */
   writeEarly(): void;
   /** This turn has no time for the remaining work: call `resume` in the next one. */
   onTurnFull(): void;
@@ -101,7 +101,7 @@ export abstract class Http2Connection<Head extends object = object> implements F
   protected readonly headers: HeaderBlocks<Head>;
   /** The last stream that the peer opened. */
   protected lastPeerStreamId = 0;
-  /** The connection is closing, and no stream lingers. */
+  /** The connection is closing, so streams that we have ended are reset without lingering. */
   protected draining = false;
   protected readonly splitter = new FrameSplitter(this);
   protected readonly floodGuard: FloodGuard;
@@ -244,7 +244,10 @@ export abstract class Http2Connection<Head extends object = object> implements F
     this.touch();
   }
 
-  /** See `ShedCalls`. Among calls of equal size, the newest has had the least work. */
+  /**
+   * Implements `ShedCalls`. Among calls of equal size the newest goes first, since it has had the
+   * least work.
+   */
   private shedCalls(bytes: number, which: "any" | "unread"): number {
     const { memory, outgoing } = this;
     const candidates = [...this.streams.values()]
@@ -257,7 +260,8 @@ export abstract class Http2Connection<Head extends object = object> implements F
     let count = 0;
     for (const { stream } of candidates) {
       if (this.ended || (count > 0 && memory.bytes <= targetBytes)) break;
-      if (!stream.shed()) memory.account.cutOff();
+      const isShed = stream.shed();
+      if (!isShed) memory.account.cutOff();
       count++;
     }
     memory.account.setUnread(outgoing.queuedBytes);
@@ -364,7 +368,7 @@ export abstract class Http2Connection<Head extends object = object> implements F
     this.streams.remove(stream);
   }
 
-  /** Returns false if there was none. */
+  /** Resets all lingering streams. Returns false if there was none. */
   protected cutLingering(): boolean {
     const streams = this.streams.lingeringStreams();
     for (const stream of streams) this.cutStream(stream);
@@ -383,7 +387,7 @@ export abstract class Http2Connection<Head extends object = object> implements F
     return false;
   }
 
-  /** To decode a long header list takes long. */
+  /** Defers long header frames in a turn that is already long, since they are slow to decode. */
   defers(type: number): boolean {
     if (type !== FrameType.HEADERS && type !== FrameType.CONTINUATION) return false;
     if (!this.host.turnIsLong) return false;
@@ -437,7 +441,8 @@ export abstract class Http2Connection<Head extends object = object> implements F
     }
     this.receiveWindow -= length;
     if (this.receiveWindow <= this.options.connectionWindowBytes / 2) this.grantWindow();
-    if (!frame.stripPadding()) return connectionError(ErrorCode.PROTOCOL_ERROR, "more padding than payload");
+    const isPaddingValid = frame.stripPadding();
+    if (!isPaddingValid) return connectionError(ErrorCode.PROTOCOL_ERROR, "more padding than payload");
     const stream = this.streams.get(streamId);
     if (stream === undefined) return this.onLateFrame(streamId, ErrorCode.STREAM_CLOSED);
     if (stream.remoteClosed) return this.resetStream(stream, ErrorCode.STREAM_CLOSED);
@@ -591,7 +596,8 @@ export abstract class Http2Connection<Head extends object = object> implements F
       return increment === 0 ? this.onLateFrame(streamId, ErrorCode.PROTOCOL_ERROR) : undefined;
     }
     if (increment === 0) return this.resetStream(stream, ErrorCode.PROTOCOL_ERROR);
-    if (this.outgoing.openStreamWindow(stream, increment)) return undefined;
+    const isWithinLimit = this.outgoing.openStreamWindow(stream, increment);
+    if (isWithinLimit) return undefined;
     return this.resetStream(stream, ErrorCode.FLOW_CONTROL_ERROR);
   }
 

@@ -31,7 +31,8 @@ export class FloodGuard {
   }
 
   countReset(): ConnectionError | undefined {
-    if (this.resets.take(this.nowMs())) return undefined;
+    const isAllowed = this.resets.take(this.nowMs());
+    if (isAllowed) return undefined;
     return connectionError(ErrorCode.ENHANCE_YOUR_CALM, "too_many_resets");
   }
 
@@ -44,7 +45,8 @@ export class FloodGuard {
     const { progress } = this.writer;
     this.idleFrames.add((progress - this.progressSeen) * EARNED_FRAMES);
     this.progressSeen = progress;
-    if (this.idleFrames.take(this.nowMs())) return undefined;
+    const isAllowed = this.idleFrames.take(this.nowMs());
+    if (isAllowed) return undefined;
     return connectionError(ErrorCode.ENHANCE_YOUR_CALM, "too_many_idle_frames");
   }
 }

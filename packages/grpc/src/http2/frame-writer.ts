@@ -23,7 +23,7 @@ const NO_FRAME = Buffer.alloc(0);
 export class FrameWriter {
   readonly out = new OutputBuffer();
   readonly encoder = new HpackEncoder();
-  /** Counts HEADERS frames and DATA frames: what brings the peer forward. */
+  /** Counts HEADERS and DATA frames, the only ones that advance the peer's calls. */
   progress = 0;
   /** Where the last DATA frame begins and ends. The end is -1 if nothing can join the frame. */
   private openDataStart = 0;
@@ -216,7 +216,9 @@ export class HeadersTemplate {
 }
 
 const SMALL_BYTES = 65_536;
-/** A turn rarely writes more: only one frame or header block beyond its limit. */
+/**
+ * A turn rarely writes more than this: it exceeds its limit by one frame or header block at most.
+ */
 const LARGE_BYTES = 1_048_576;
 const SMALL_KEPT_MAX = 256;
 const LARGE_KEPT_MAX = 64;

@@ -138,7 +138,8 @@ export class HeaderBlocks<Head extends object> {
   private collect({ bytes, start, end }: Frame): ConnectionError | undefined {
     const length = this.collectedLength + end - start;
     const framesMax = this.listBytesMax / MAX_FRAME_BYTES + CONTINUATION_FRAMES_SPARE;
-    if (length > this.listBytesMax || ++this.frames > framesMax) {
+    if (length <= this.listBytesMax) this.frames++;
+    if (length > this.listBytesMax || this.frames > framesMax) {
       return connectionError(ErrorCode.ENHANCE_YOUR_CALM, "header block too long");
     }
     if (length > this.collected.length) {

@@ -60,12 +60,14 @@ export class MemoryAccounting {
       this.lastPin = new Pin(buffer.length);
     }
     const pin = this.lastPin;
-    if (pin.count++ === 0) this.bytes += pin.bytes;
+    if (pin.count === 0) this.bytes += pin.bytes;
+    pin.count++;
     return pin;
   }
 
   unpin(pin: Pin): void {
-    if (--pin.count === 0) this.bytes -= pin.bytes;
+    pin.count--;
+    if (pin.count === 0) this.bytes -= pin.bytes;
   }
 
   /**

@@ -2,8 +2,9 @@
  * The sending side of a connection: which bytes may leave now, and in what order the others follow.
  *
  * DATA that fits the windows and the turn is written at once (`claim`). Everything else is queued
- * at its stream, and streams that may send take turns, one frame each. Three limits hold DATA back:
- * the window of the stream, that of the connection, and the output of a turn, TURN_BYTES_MAX.
+ * at its stream, and streams that may send are served round-robin, one frame each. Three limits
+ * hold DATA back: the window of the stream, that of the connection, and the output of a turn,
+ * TURN_BYTES_MAX.
  * HEADERS, RST_STREAM and similar frames are small and never wait. A peer that causes many of them
  * without reading is not read any more (socket-link.ts).
  *
@@ -67,7 +68,10 @@ export class Outgoing {
     if (bytes > this.window || bytes > this.streamWindow + stream.sendCredit || stream.queue !== undefined) {
       return false;
     }
-    if (this.writer.out.length + bytes > TURN_BYTES_MAX && !this.ensureCapacity(bytes)) return false;
+    if (this.writer.out.length + bytes > TURN_BYTES_MAX) {
+      const hasCapacity = this.ensureCapacity(bytes);
+      if (!hasCapacity) return false;
+    }
     this.window -= bytes;
     stream.sendCredit -= bytes;
     return true;
@@ -92,7 +96,7 @@ export class Outgoing {
     this.queuedBytes += queue.length - length;
     this.memory.hold(stream, queue.heldBytes - heldBytes);
     this.makeReady(stream);
-    // What fills a turn is copied when it is the connection's turn to write.
+    // A queue larger than the output of one turn is copied later, when the connection is flushed.
     if (queue.length <= TURN_BYTES_MAX) this.pump();
   }
 

@@ -21,7 +21,7 @@ import type { TurnMember, Turns } from "./turns.ts";
 
 /** How long the peer may take to read the last bytes. */
 const LINGER_MS = 1000;
-/** Less output never waits for another turn. */
+/** Output below this size is never deferred to a later turn. */
 const MUCH_OUTPUT_BYTES = 65_536;
 const NOTHING = Buffer.alloc(0);
 
@@ -40,7 +40,7 @@ export interface LinkOptions {
   readonly handshakeMs: number;
   /** What the work on this connection is attributed to, unless a call claims it. */
   readonly activity?: Activity;
-  /** Paces the work of an anonymous client, in place of the turns. */
+  /** Paces the work of an anonymous client, in place of the time limits of `Turns`. */
   readonly gate?: InputGate | undefined;
   readonly onClosed: () => void;
 }
@@ -152,7 +152,10 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
     return !this.options.gate?.isAnonymous && this.turns.isLong;
   }
 
-  /** Never for a client, which would lose the responses that a server sends before it closes. */
+  /**
+   * This is never true on the client side, which would otherwise lose the responses that a server
+   * sends before it closes.
+   */
   get turnIsOverrun(): boolean {
     return this.options.gate?.isAnonymous === false && this.turns.isOverrun;
   }
@@ -268,7 +271,9 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
     this.timer = setTimeout(() => this.destroy(), LINGER_MS);
   }
 
-  /** What the calls leave to do, such as giving up a lock, is done in this turn. */
+  /**
+   * Cancels all calls. The work that this causes, such as releasing a lock, is done in this turn.
+   */
   private endCalls(): void {
     if (this.connection.ended) return;
     withActivity(this.options.activity, () => this.connection.close(CancelReason.CONNECTION_LOST));

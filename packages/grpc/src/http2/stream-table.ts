@@ -24,7 +24,7 @@ export class StreamTable {
   private readonly open = new ClientIdMap<Http2Stream>();
   /** Streams that we ended in this turn and the peer has not ended yet. */
   private readonly endedEarly: Http2Stream[] = [];
-  /** The same for earlier turns. */
+  /** Streams that we ended in an earlier turn and the peer has not ended yet. */
   private readonly lingering = new Set<Http2Stream>();
 
   constructor(

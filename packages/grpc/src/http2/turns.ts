@@ -51,12 +51,12 @@ export class Turns {
     return performance.now();
   }
 
-  /** No more time of this turn is for input, except for the small part that is always handled. */
+  /** The turn's time for input is used up. Each connection still gets a small portion handled. */
   get isLong(): boolean {
     return this.input.isSpent;
   }
 
-  /** Not even that part is handled any more. */
+  /** The turn has taken so long that no further input is handled, not even a small portion. */
   get isOverrun(): boolean {
     return this.input.usedMs >= TURN_INPUT_MS_MAX;
   }
@@ -71,10 +71,10 @@ export class Turns {
     this.expectEnd();
   }
 
-  /** Writes the output of all connections now, but for large output that takes too long. */
+  /** Writes the output of all connections now. Large output beyond the time limit is deferred. */
   flush(): void {
     const members = this.touched;
-    // A connection with more output continues after all others have had their turn.
+    // A connection with more output continues after all others have written theirs.
     this.touched = [];
     for (const member of members) {
       if (member.hasMuchOutput) this.unwritten.add(member);
@@ -98,7 +98,7 @@ export class Turns {
     if (this.deadlines.length === 0) this.deadlineTimer?.unref();
   }
 
-  /** Makes sure that this turn gets an end. */
+  /** Schedules the end of this turn, unless it is already scheduled. */
   expectEnd(): void {
     if (this.endExpected) return;
     this.endExpected = true;

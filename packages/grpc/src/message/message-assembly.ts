@@ -59,7 +59,7 @@ export class MessageAssembly {
   }
 
   private grow(needed: number): void {
-    // Counted down from the whole length, the steps copy a third of the body at most.
+    // Sizes are derived from the final length, so that all steps copy a third of the body at most.
     let size = this.bodyLength;
     while (size > FIRST_BODY_BYTES && size >= GROWTH * needed) size = Math.ceil(size / GROWTH);
     const larger = Buffer.allocUnsafeSlow(size);

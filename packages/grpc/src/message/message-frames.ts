@@ -34,7 +34,8 @@ export function sendMessage<T>(
   message: T,
 ): void {
   const length = size + MESSAGE_PREFIX_BYTES;
-  if (gzip || !outgoing.claim(stream, length)) {
+  const isClaimed = gzip ? false : outgoing.claim(stream, length);
+  if (!isClaimed) {
     outgoing.enqueue(stream, frameMessage(gzip, size, encode, message));
     return;
   }

@@ -16,7 +16,7 @@ import { MESSAGE_PREFIX_BYTES, MessageAssembly } from "./message-assembly.ts";
 /** Inflating this many bytes counts as much work as one frame. */
 const INFLATED_BYTES_A_FRAME = 2048;
 
-/** Longer messages are not quick to handle. */
+/** A message longer than this is deferred if the turn is already long. */
 const QUICK_MESSAGE_BYTES = 32 * 1024;
 
 export interface MessageOptions {
@@ -28,7 +28,7 @@ const NOTHING_HELD: Buffer[] = [];
 
 export abstract class MessageStream extends Http2Stream {
   /** All further input is ignored. */
-  protected deaf = false;
+  protected ignoresInput = false;
   private paused = false;
   /** The work of this turn is used up: messages wait for the next. */
   private yielding = false;
@@ -73,7 +73,7 @@ export abstract class MessageStream extends Http2Stream {
 
   receive(bytes: Buffer, start: number, end: number): void {
     const position = this.held.length > 0 ? start : this.readMessages(bytes, start, end);
-    if (position < end && !this.deaf) this.holdBack(bytes, position, end);
+    if (position < end && !this.ignoresInput) this.holdBack(bytes, position, end);
     if (!this.remoteClosed) this.grantWindow();
   }
 
@@ -89,10 +89,10 @@ export abstract class MessageStream extends Http2Stream {
 
   onUnblocked(): void {
     this.yielding = false;
-    if (this.deaf || this.paused) return;
+    if (this.ignoresInput || this.paused) return;
     if (this.assembly?.complete) this.deliverAssembled(this.assembly);
     this.readHeld();
-    if (this.held.length > 0 || this.deaf || this.waits) return;
+    if (this.held.length > 0 || this.ignoresInput || this.waits) return;
     if (this.remoteClosed) this.onRemoteEnd();
     else this.grantWindow();
     this.connection.touch();
@@ -100,7 +100,7 @@ export abstract class MessageStream extends Http2Stream {
 
   /** Ignores all further input, and drops what was not read. */
   protected stopReceiving(): void {
-    this.deaf = true;
+    this.ignoresInput = true;
     if (this.assembly !== undefined) this.release(this.assembly.body);
     this.assembly = undefined;
     for (let i = this.heldFrom; i < this.held.length; i++) this.release(this.held[i]!);
@@ -110,7 +110,7 @@ export abstract class MessageStream extends Http2Stream {
   /** Returns where it stopped: before `end` if the reader has paused or ignores the rest. */
   private readMessages(bytes: Buffer, start: number, end: number): number {
     let position = start;
-    while (position < end && !this.waits && !this.deaf) {
+    while (position < end && !this.waits && !this.ignoresInput) {
       position =
         this.assembly === undefined
           ? this.receiveInPlace(bytes, position, end)
@@ -140,7 +140,7 @@ export abstract class MessageStream extends Http2Stream {
   /** Counts work as `Http2Connection.spend` does. Once the turn is used up, messages wait. */
   private spend(units: number): void {
     this.connection.spend(units);
-    if (this.connection.turnIsUsed && !this.deaf) this.wait();
+    if (this.connection.turnIsUsed && !this.ignoresInput) this.wait();
   }
 
   private holdBack(bytes: Buffer, start: number, end: number): void {
@@ -154,7 +154,7 @@ export abstract class MessageStream extends Http2Stream {
     while (this.heldFrom < held.length) {
       const bytes = held[this.heldFrom]!;
       this.heldPosition = this.readMessages(bytes, this.heldPosition, bytes.length);
-      if (this.deaf || this.heldPosition < bytes.length) return;
+      if (this.ignoresInput || this.heldPosition < bytes.length) return;
       this.release(bytes);
       this.heldFrom++;
       this.heldPosition = 0;
@@ -234,7 +234,7 @@ export abstract class MessageStream extends Http2Stream {
 
   /** Lets the peer continue to send. */
   private grantWindow(): void {
-    if (this.deaf || this.waits) return;
+    if (this.ignoresInput || this.waits) return;
     const { assembly, windowAhead } = this;
     const missing = assembly === undefined || assembly.beforeBody ? MESSAGE_PREFIX_BYTES : assembly.missing;
     const target = Math.min(Math.max(windowAhead, missing), WINDOW_BYTES_MAX);

@@ -59,7 +59,7 @@ export class HttpExchange extends Http2Stream implements HttpRequest {
     return this.connection.peer;
   }
 
-  /** Not that of the connection, so that a full budget ends only this exchange. */
+  /** The exchange has its own account, so that a full budget ends it and not its connection. */
   get account(): ByteAccount {
     this.ownAccount ??= this.connection.options.budget.open(
       () => this.shed(),

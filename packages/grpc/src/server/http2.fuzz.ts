@@ -14,7 +14,7 @@ import type { AcceptOptions } from "./types.ts";
 
 const UNARY = "/a/U";
 const STREAM = "/a/S";
-/** Little input makes the server hold little. */
+/** A fuzz input is small, so the server must never hold more memory than this. */
 const BYTES_MAX = 1 << 20;
 const TURNS_MAX = 20;
 const [PRIORITY, PING, GOAWAY, WINDOW_UPDATE] = [2, 6, 7, 8];

@@ -221,7 +221,8 @@ export class LocalUnaryCall extends LocalCall implements UnaryCall {
 
   fail(code: Code, text: string): void {
     this.reportIfSlow(undefined, text);
-    if (this.close(code)) this.onResult({ error: { code, message: text }, message: undefined });
+    const wasOpen = this.close(code);
+    if (wasOpen) this.onResult({ error: { code, message: text }, message: undefined });
   }
 
   private reportIfSlow(response: Uint8Array | undefined, error: string): void {
@@ -234,7 +235,8 @@ export class LocalUnaryCall extends LocalCall implements UnaryCall {
   private succeed(message: readonly Uint8Array[]): void {
     // Responses so large that they come in parts are not examined, like over gRPC.
     if (message.length === 1) this.reportIfSlow(message[0], "");
-    if (!this.close(Code.OK)) return;
+    const wasOpen = this.close(Code.OK);
+    if (!wasOpen) return;
     this.sent(totalLength(message));
     this.onResult({ error: undefined, message });
   }
@@ -249,7 +251,8 @@ export class LocalUnaryCall extends LocalCall implements UnaryCall {
   }
 
   private abandon(code: Code, reason: CancelReason): void {
-    if (!this.close(code)) return;
+    const wasOpen = this.close(code);
+    if (!wasOpen) return;
     this.cancelled = true;
     this.enter(() => this.method.onCancel?.(this, reason));
   }
@@ -328,7 +331,8 @@ export class LocalStreamCall extends LocalCall implements StreamCall {
 
   /** Ends the call with an error that did not come from the service. */
   abort(status: Status, reason: CancelReason): void {
-    if (this.abandon(status.code, reason)) this.sink.onEndOfCall(status, false);
+    const wasOpen = this.abandon(status.code, reason);
+    if (wasOpen) this.sink.onEndOfCall(status, false);
   }
 
   /** Called when the queue has become shorter. */
@@ -360,7 +364,8 @@ export class LocalStreamCall extends LocalCall implements StreamCall {
   }
 
   end(code: Code = Code.OK, text = ""): void {
-    if (this.close(code)) this.sink.onEndOfCall({ code, message: text }, false);
+    const wasOpen = this.close(code);
+    if (wasOpen) this.sink.onEndOfCall({ code, message: text }, false);
   }
 
   fail(code: Code, text: string): void {
@@ -386,8 +391,8 @@ export class LocalStreamCall extends LocalCall implements StreamCall {
   }
 
   protected onDeadline(): void {
-    if (this.abandon(Code.DeadlineExceeded, CancelReason.DEADLINE))
-      this.sink.onEndOfCall(DEADLINE_EXCEEDED, true);
+    const wasOpen = this.abandon(Code.DeadlineExceeded, CancelReason.DEADLINE);
+    if (wasOpen) this.sink.onEndOfCall(DEADLINE_EXCEEDED, true);
   }
 
   protected onFault(status: Status): void {
@@ -396,7 +401,8 @@ export class LocalStreamCall extends LocalCall implements StreamCall {
 
   /** Returns false if the call has ended before. */
   private abandon(code: Code, reason: CancelReason): boolean {
-    if (!this.close(code)) return false;
+    const wasOpen = this.close(code);
+    if (!wasOpen) return false;
     this.cancelled = true;
     this.enter(() => this.listener?.onCancel?.(reason));
     return true;

@@ -28,7 +28,8 @@ export class ResponsePipe {
   async send<T>(responses: AsyncIterable<T>, encode: (response: T) => Uint8Array): Promise<void> {
     const { call } = this;
     for await (const response of responses) {
-      if (call.send(encode(response))) continue;
+      const hasCapacity = call.send(encode(response));
+      if (hasCapacity) continue;
       call.hold(SOURCE_BUFFER_BYTES);
       if (call.finished) return;
       await new Promise<void>((resolve) => {

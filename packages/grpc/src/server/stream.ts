@@ -35,7 +35,7 @@ import {
   type UnaryCall,
 } from "./types.ts";
 
-/** What a service holds for a call was work: this many bytes count as much as one frame. */
+/** Handling this many bytes for a call counts as much work as one frame. */
 const HELD_BYTES_A_FRAME = 2048;
 
 /** Unavailable promises nothing about the outcome, so it is also true of a write in progress. */
@@ -159,7 +159,9 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
     this.countSent(size);
     const { outgoing, responses } = this.connection;
     const { encoding, contentSubtype } = this.head;
-    if (encoding === "" && contentSubtype === "" && outgoing.claim(this, size + MESSAGE_PREFIX_BYTES)) {
+    const isOrdinary = encoding === "" && contentSubtype === "";
+    const isClaimed = isOrdinary ? outgoing.claim(this, size + MESSAGE_PREFIX_BYTES) : false;
+    if (isClaimed) {
       responses.unary(this.id, size, encode, message);
       this.connection.onStreamEnded(this);
     } else {
@@ -182,13 +184,15 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
   sendParts(parts: readonly Uint8Array[]): boolean {
     const size = totalLength(parts);
     if (size <= TURN_BYTES_MAX) return this.sendInto(size, copyPartsInto, parts);
-    if (!this.beginMessage(size)) return false;
+    if (this.finished) return false;
+    this.beginMessage(size);
     sendParts(this.connection.outgoing, this, size, parts);
     return this.endMessage();
   }
 
   sendInto<T>(size: number, encode: EncodeInto<T>, message: T): boolean {
-    if (!this.beginMessage(size)) return false;
+    if (this.finished) return false;
+    this.beginMessage(size);
     sendMessage(
       this.connection.outgoing,
       this,
@@ -200,12 +204,9 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
     return this.endMessage();
   }
 
-  /** Returns false if the stream takes no more messages. */
-  private beginMessage(size: number): boolean {
-    if (this.finished) return false;
+  private beginMessage(size: number): void {
     this.countSent(size);
     this.writeHead();
-    return true;
   }
 
   /** Returns whether the service may send more. */
@@ -262,7 +263,7 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
   }
 
   onRemoteEnd(): void {
-    if (this.deaf || this.waits || this.remoteEndSeen) return;
+    if (this.ignoresInput || this.waits || this.remoteEndSeen) return;
     this.remoteEndSeen = true;
     const { kind } = this.method;
     if (this.withinMessage) this.reject(kind === "unary" ? Code.Unknown : Code.Internal, "unexpected EOF");
@@ -283,8 +284,9 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
     if (this.finished) return;
     this.cancelled = true;
     this.finish(Code.Canceled);
-    const isLate =
-      reason === CancelReason.CONNECTION_LOST && ++this.connection.lostCalls > CANCELLATIONS_A_TURN;
+    const isLost = reason === CancelReason.CONNECTION_LOST;
+    if (isLost) this.connection.lostCalls++;
+    const isLate = isLost && this.connection.lostCalls > CANCELLATIONS_A_TURN;
     if (!isLate) return this.notifyCancelled(reason);
     LATE_CANCELLATIONS.add(() => {
       this.notifyCancelled(reason);
@@ -316,7 +318,7 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
       connection.cutStream(this, ErrorCode.REFUSED_STREAM);
     } else if (!this.finished) {
       this.cancelled = true;
-      // That status invites a repetition, so the request must have had no effect.
+      // `anonymousStatus` makes the client retry, so it is only for a request not yet served.
       const status =
         this.peer.gate?.isAnonymous && !this.served ? connection.options.anonymousStatus : undefined;
       this.endWith(status?.code ?? Code.Unavailable, status?.message ?? SHED_TEXT, CancelReason.REJECTED);
@@ -380,7 +382,7 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
   }
 
   private dispatch(request: Buffer): void {
-    this.deaf = true;
+    this.ignoresInput = true;
     if (this.connection.mustBlock) this.connection.block(this);
     else this.serve(request);
   }
@@ -484,7 +486,7 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
   private finish(code: Code): void {
     this.finished = true;
     if (this.wheelSlot >= 0) this.connection.forgetDeadline(this);
-    if (!this.deaf) this.stopReceiving();
+    if (!this.ignoresInput) this.stopReceiving();
     this.dropRequest();
     this.connection.announcedBytes -= this.announcedBytes;
     const { counters } = this.method;

@@ -82,7 +82,7 @@ export class Connection implements RequestTransport {
     return this.request !== undefined && !this.request.openEnded;
   }
 
-  /** Whether the connection waits for its turn or its handler, and not for its client. */
+  /** Whether the connection waits for the scheduler or its handler, and not for its client. */
   get waitsForServer(): boolean {
     const waitsForTurn = this.yielded || this.gate?.isWaiting === true;
     return !this.closing && (waitsForTurn || this.request?.waitsForHandler === true);
@@ -162,7 +162,9 @@ export class Connection implements RequestTransport {
   private pump(): void {
     this.pumping = true;
     const endsAtMs = performance.now() + TURN_SHARE_MS;
-    while (this.wantsEvents && this.guard(this.takeEvent)) {
+    while (this.wantsEvents) {
+      const tookEvent = this.guard(this.takeEvent);
+      if (!tookEvent) break;
       this.endRequest();
       if (performance.now() >= endsAtMs) this.yieldTurn();
     }
@@ -192,7 +194,8 @@ export class Connection implements RequestTransport {
     } catch (error) {
       if (this.owner.onUnexpected === undefined) throw error;
       this.owner.onUnexpected(error);
-      if (this.closing || !this.request?.fail()) this.socket.destroy();
+      const sentError = this.closing ? false : this.request?.fail();
+      if (!sentError) this.socket.destroy();
       return undefined;
     }
   }

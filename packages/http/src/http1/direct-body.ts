@@ -12,7 +12,10 @@ import { encodeChunk } from "./response-head.ts";
 export class DirectBody {
   private countedBytes = 0;
 
-  /** From now on a half-close is a disconnect, which otherwise only a later write would show. */
+  /**
+   * Treats a half-close as a disconnect. Otherwise only a later write would reveal that the client
+   * has left.
+   */
   constructor(
     private readonly socket: Socket,
     private readonly account: ByteAccount,

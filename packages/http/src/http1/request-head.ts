@@ -19,7 +19,7 @@ export type BodyFraming = { readonly kind: "length"; readonly bytes: number } | 
 
 export interface RequestHead {
   readonly method: string;
-  /** As sent. */
+  /** The request target, as it was sent. */
   readonly target: string;
   /** From an absolute target, or else from the `Host` header. Empty if there is neither. */
   readonly host: string;

@@ -73,7 +73,10 @@ export class RequestReader {
 
   /** Returns undefined if more input is needed, or if no more is wanted. */
   next(): RequestEvent | undefined {
-    if (this.phase === "before" && !this.begin()) return undefined;
+    if (this.phase === "before") {
+      const hasBegun = this.begin();
+      if (!hasBegun) return undefined;
+    }
     const event = this.read();
     if (event !== undefined) {
       this.follow(event);

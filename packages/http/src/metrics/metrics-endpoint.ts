@@ -18,7 +18,7 @@ import { metricsText } from "./text-format.ts";
 const TEXT = "text/plain; version=0.0.4; charset=utf-8";
 const PROTOBUF =
   "application/vnd.google.protobuf; proto=io.prometheus.client.MetricFamily; encoding=delimited";
-/** More of the header is not looked at. */
+/** Only this many characters of `Accept-Encoding` are examined. */
 const ENCODINGS_LENGTH = 1000;
 
 export class MetricsEndpoint {
@@ -35,7 +35,8 @@ export class MetricsEndpoint {
    */
   serve(exchange: Exchange): void {
     this.inFlight++;
-    if (this.waiting.push(exchange) > 1) return;
+    this.waiting.push(exchange);
+    if (this.waiting.length > 1) return;
     const activity = currentActivity();
     const respond = () => withActivity(activity, () => this.respondToAll());
     const { gate } = exchange.peer;

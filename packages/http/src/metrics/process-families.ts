@@ -179,7 +179,7 @@ function statusValues(): { readonly virtualBytes: number; readonly threads: numb
 
 function openFileDescriptors(): number {
   try {
-    // Without the descriptor that reads the directory.
+    // The descriptor that reads the directory is not counted.
     return readdirSync("/proc/self/fd").length - 1;
   } catch {
     return 0;
@@ -217,7 +217,7 @@ const KEPT = 256;
 /** V8's garbage collections since the start: their number, duration and effect. */
 export class GcObserver {
   lastSeconds = 0;
-  /** As far as the size of the heap shows it. */
+  /** The bytes that collections have freed, estimated from the size of the heap. */
   freedBytes = 0;
   private count = 0;
   private sum = 0;

@@ -21,9 +21,9 @@ export interface CheckpointPace {
   readonly keysMin: number;
   /** A checkpoint is due after this many changes since the last one. */
   readonly changes: number;
-  /** The same, once `intervalMs` have passed. */
+  /** A checkpoint is due after this many changes once `intervalMs` have passed. */
   readonly changesAfterInterval: number;
-  /** The same at a clean stop, which must wait for the checkpoint. */
+  /** A clean stop, which must wait for the checkpoint, writes one after this many changes. */
   readonly changesAtStop: number;
   readonly intervalMs: number;
   /** The shortest pause between the end of one checkpoint and the start of the next. */
@@ -86,7 +86,7 @@ interface Writing {
   readonly consistentIndex: number;
   readonly compactionsScheduled: number;
   blocksInFlight: number;
-  /** Whether all blocks are written. Undefined until the database is durable. */
+  /** "no" while blocks remain, "waits" until the database is durable, and then its pinned root. */
   ending: "no" | "waits" | PinnedRoot;
 }
 

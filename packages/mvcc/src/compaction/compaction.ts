@@ -63,7 +63,10 @@ export class Removal implements Task, FinishedCompaction {
   run(budget: number): Progress {
     if (this.state.isWriting || this.state.isReadBelow(this.revision)) return "more";
     this.state.removedRevision = this.revision;
-    if (!this.hasBegun && !this.begin(budget)) return "more";
+    if (!this.hasBegun) {
+      const isPrepared = this.begin(budget);
+      if (!isPrepared) return "more";
+    }
     this.visited = 0;
     this.budget = Math.min(budget, COMPACTION_BATCH_RECORDS);
     const view = this.state.backend.current();
@@ -83,7 +86,8 @@ export class Removal implements Task, FinishedCompaction {
     const { index } = this.state;
     if (this.isHashed) {
       this.counting ??= new CountScan(index, EMPTY_BYTES, undefined, this.revision);
-      if (!this.counting.run(budget)) return false;
+      const isCounted = this.counting.run(budget);
+      if (!isCounted) return false;
       const keepsNothing = this.counting.count === 0 && !this.hasTombstoneAt(this.revision);
       this.hashing = new RevisionHash(this.previousRevision, keepsNothing);
     }

@@ -31,7 +31,10 @@ import {
 } from "./slab.ts";
 
 const VALUE_SLOT_BYTES_MAX = 32 * 1024;
-/** Real data has a hundred size classes, and most of them hold only a few records. */
+/**
+ * The first slab of a size class is small: real data has a hundred classes, and most of them hold
+ * only a few records.
+ */
 const FIRST_SLAB_BYTES = 64 * 1024;
 const SPARE_SLABS_MAX = 2;
 const CACHE_LINE_WORDS = 16;
@@ -61,7 +64,7 @@ export class Arena {
    * in tests.
    */
   reachBytesMax = REACH_BYTES_MAX;
-  /** The part of that count that is not bytes of values. */
+  /** The bytes that count toward `reachBytesMax` in addition to those of values. */
   private paddingBytes = 0;
   private readonly hand = new ClockHand(this.slabs);
 
@@ -254,7 +257,7 @@ export class Arena {
     assert(this.slabBytes === 0, "only a new arena takes another's memory");
     for (const part of slabs) this.adoptSlab(part);
     for (let id = 1; id < this.slabs.length; id++) {
-      // Gaps would make the array slower.
+      // Unused numbers are filled in, because holes would make the array slower.
       if (this.slabs[id] !== undefined) continue;
       this.slabs[id] = undefined;
       this.freeIds.push(id);

@@ -51,7 +51,7 @@ export class KeyHash {
   private overflow = new Map<string, number>();
   private readonly slots: KeySlots;
   private readonly arena: Arena;
-  /** Secret to clients. An adopted index brings its own. */
+  /** The seed of the hash, which clients must not learn. An adopted index brings its own. */
   seed: number;
 
   constructor(slots: KeySlots, arena: Arena, seed: number) {
@@ -80,7 +80,10 @@ export class KeyHash {
     const hash = hashBytes(key, 0, key.length, this.seed);
     for (;;) {
       const segment = this.segmentOf(hash);
-      if (segment.count < FILL_MAX && place(segment, hash, slot)) return;
+      if (segment.count < FILL_MAX) {
+        const isPlaced = place(segment, hash, slot);
+        if (isPlaced) return;
+      }
       if (segment.count < FILL_WORTH_SPLITTING || segment.depth >= DEPTH_MAX) {
         return this.overflowTo(segment, slot);
       }
@@ -192,7 +195,8 @@ export class KeyHash {
       const other = segment.words[2 * at] as number;
       const half = halves[(other >>> (32 - depth)) & 1 ? 1 : 0];
       // Clusters are filled in a new order, so an entry can end up farther from its place.
-      if (!place(half, other, entry - 1)) this.overflowTo(half, entry - 1);
+      const isPlaced = place(half, other, entry - 1);
+      if (!isPlaced) this.overflowTo(half, entry - 1);
     }
   }
 }
@@ -216,7 +220,10 @@ function* buildSegments(hashes: Int32Array, depth: number, crowded: number[]): G
     const segment = newSegment(depth);
     for (const end = 2 * segmentEnd; at < end; at += 2) {
       const slot = kvs[at + 1] as number;
-      if (segment.count < FILL_MAX && place(segment, kvs[at] as number, slot)) continue;
+      if (segment.count < FILL_MAX) {
+        const isPlaced = place(segment, kvs[at] as number, slot);
+        if (isPlaced) continue;
+      }
       crowded.push(slot);
     }
     yield segment;

@@ -169,7 +169,7 @@ export class KeyIndex {
     return slot;
   }
 
-  /** The same for a delete of a live key. */
+  /** Works like {@link put}, for the deletion of a live key. */
   tombstone(key: Uint8Array, main: number, sub: number): number {
     const slot = this.tree.find(key);
     assert(slot >= 0, "a key that is deleted is known");

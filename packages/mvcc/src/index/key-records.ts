@@ -133,7 +133,7 @@ export class KeyRecords {
   keepWithinBound(): void {
     const { arena, valueBytesMax } = this;
     while (arena.hasMoreValuesThan(valueBytesMax)) this.makeCold(this.nextToEvict());
-    // The compiler would treat a field that is never written as a constant.
+    // The field is written only when it changes: until its first write, V8 treats it as a constant.
     if (this.hasCapacity === this.notesReads) this.notesReads = !this.hasCapacity;
   }
 

@@ -81,7 +81,8 @@ export class HashScan implements HashTask {
     if (this.hashing === undefined) {
       this.counting ??= this.begin();
       if (this.counting === undefined) return "done";
-      if (!this.counting.run(budget)) return "more";
+      const isCounted = this.counting.run(budget);
+      if (!isCounted) return "more";
       this.hashing = new IndexedHasher(
         this.state.index,
         this.compactRevision,
@@ -91,7 +92,8 @@ export class HashScan implements HashTask {
     }
     this.left = budget;
     if (this.hashFile !== undefined) {
-      if (!this.listSuperseded(this.hashing.visibleAt)) return "more";
+      const isListed = this.listSuperseded(this.hashing.visibleAt);
+      if (!isListed) return "more";
       this.maybeDelegate();
     }
     if (this.isDelegated) return this.outcome === undefined ? "more" : "done";

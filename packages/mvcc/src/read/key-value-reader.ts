@@ -73,7 +73,8 @@ export class KeyValueReader {
   /** Adds the newest key-values of the first `count` slots, which must be live. */
   addNewest(slots: Int32Array, count: number): void {
     const { index } = this.state;
-    if (this.kvs.addSlots(index.slots, slots, count, this.keysOnly)) {
+    const areAdded = this.kvs.addSlots(index.slots, slots, count, this.keysOnly);
+    if (areAdded) {
       if (index.records.notesReads)
         for (let i = 0; i < count; i++) index.records.noteRead(slots[i] as number);
       return;
@@ -87,7 +88,7 @@ export class KeyValueReader {
     const isNewest =
       slots.mod(slot) === change.main && slots.sub(slot) === change.sub && (slots.flags(slot) & LIVE) !== 0;
     if (isNewest) this.addNewestOf(slot);
-    // Even without its value: only the database knows the lease of an older key-value.
+    // An older key-value is read even if its value is omitted: only the database knows its lease.
     else this.addStored(slot, change.main, change.sub);
   }
 

@@ -81,7 +81,8 @@ export class RangeScan {
   run(budget: number): Progress {
     this.left = budget;
     while (this.phase !== "done") {
-      if (!this.reader.fillGaps()) return this.pause("miss");
+      const areGapsFilled = this.reader.fillGaps();
+      if (!areGapsFilled) return this.pause("miss");
       if (this.left <= 0) return this.pause("more");
       if (this.phase === "load") {
         const progress = (this.changes as SortedChanges).load(this.left);
@@ -90,8 +91,8 @@ export class RangeScan {
       }
       this.left -= this.runPhase(this.left, this.phase);
     }
-    if (!this.reader.fillGaps()) return this.pause("miss");
-    return "done";
+    const isComplete = this.reader.fillGaps();
+    return isComplete ? "done" : this.pause("miss");
   }
 
   /** Returns how much of the budget it used. */
@@ -153,7 +154,8 @@ export class RangeScan {
       if (known >= 0) return this.endCount(known);
       this.counting = new CountScan(state.index, this.low, this.high, this.revision);
     }
-    if (!this.counting.run(budget)) return budget;
+    const isCounted = this.counting.run(budget);
+    if (!isCounted) return budget;
     return this.endCount(this.counting.count);
   }
 

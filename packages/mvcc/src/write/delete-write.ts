@@ -67,7 +67,8 @@ export class RangeDeletion {
     if (this.high !== undefined && Buffer.compare(this.low, this.high) >= 0) return "done";
     while (this.left > 0) {
       const wanted = Math.min(this.left, BATCH);
-      if (!this.deleteSome(wanted)) return "done";
+      const hasMore = this.deleteSome(wanted);
+      if (!hasMore) return "done";
     }
     return "more";
   }

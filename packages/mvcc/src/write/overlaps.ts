@@ -80,9 +80,11 @@ class Coverage {
     for (const request of writes.deletes) this.changeDelete(request, 1);
     for (const [few, many] of writes.nested) {
       // Taking back only the smaller branch keeps deep txns cheap.
-      if (!this.add(few)) return false;
+      const areFewDisjoint = this.add(few);
+      if (!areFewDisjoint) return false;
       this.change(few, -1);
-      if (!this.add(many)) return false;
+      const areManyDisjoint = this.add(many);
+      if (!areManyDisjoint) return false;
       this.change(few, 1);
     }
     for (const key of writes.puts) {

@@ -78,7 +78,7 @@ function validateOp(op: RequestOp, opsLeft: number): Status | undefined {
 }
 
 function validateOverlaps(ops: readonly RequestOp[]): Status | undefined {
-  // The most common lists.
+  // The most common lists need no further check.
   if (ops.length === 0 || (ops.length === 1 && ops[0]!.case !== "requestTxn")) return undefined;
   return hasOverlaps(ops) ? ERRORS.duplicateKey : undefined;
 }

@@ -8,7 +8,7 @@ import { type Condition, conditionOf, isWorking, lacksEntries, quorumOf } from "
 import { about, type Text, t, verbatim } from "../text.ts";
 import type { EndpointObservation, Observation } from "./observe.ts";
 
-/** In milliseconds. The first three are those of upstream's alerting rules. */
+/** The thresholds are in milliseconds. The first three are those of upstream's alerting rules. */
 export const DEFAULT_THRESHOLDS = { fsync: 500, commit: 250, network: 150, cpu: 50, backup: 60_000 };
 export type Thresholds = Readonly<typeof DEFAULT_THRESHOLDS>;
 
@@ -151,7 +151,7 @@ export function peersOf({ metrics }: MemberReport, kind: "known" | "active"): st
   return series.filter(({ value }) => value > 0).map(({ labels }) => labels.Remote!);
 }
 
-/** With two significant digits. */
+/** Formats a duration with two significant digits. */
 export function duration(ms: number): string {
   return formatMilliseconds(Number(ms.toPrecision(2)));
 }

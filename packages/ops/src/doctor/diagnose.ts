@@ -16,7 +16,7 @@ import { STORAGE_RULES } from "./storage-rules.ts";
 
 const RULES = { ...AVAILABILITY_RULES, ...STORAGE_RULES, ...LATENCY_RULES };
 
-/** Permanent: scripts refer to these. */
+/** These IDs must never change, because scripts refer to them. */
 export type FindingId = keyof typeof RULES;
 export const FINDING_IDS = Object.keys(RULES) as readonly FindingId[];
 

@@ -11,7 +11,7 @@ import { callTo, type Observer } from "./sample.ts";
 import type { Contact } from "./survey.ts";
 
 interface ComparedMember extends Contact {
-  /** With them, the observer needs no permission to count all keys. */
+  /** With the member's metrics, the observer needs no permission to count all keys. */
   readonly metrics?: Metrics | undefined;
 }
 

@@ -12,9 +12,12 @@ import { keyString } from "@etcd-ts/base";
 import type { RequestError } from "@etcd-ts/client/browser";
 import { CompareResult, CompareTarget, decodeKeyValue } from "@etcd-ts/proto";
 import { type Cluster, currentRevision, readHistory } from "./cluster.ts";
-import { type Change, isSame, type Plan } from "./plan.ts";
+import { isSame, type UndoChange, type UndoPlan } from "./plan.ts";
 
-/** Within the server's defaults. They are halved when a server rejects a transaction. */
+/**
+ * These limits are within the server's defaults. They are halved when a server rejects a
+ * transaction.
+ */
 const BATCH_MAX = { keys: 128, bytes: 1024 * 1024 };
 const HISTORY_INTERVAL_MS = 2000;
 
@@ -22,20 +25,20 @@ const HISTORY_INTERVAL_MS = 2000;
  * Updates the state of each change, also if it throws. `onProgress` gets the number of changes
  * that have been handled. Returns the revisions that it wrote.
  */
-export async function applyUndo(cluster: Cluster, plan: Plan, onProgress?: (count: number) => void) {
+export async function applyUndo(cluster: Cluster, plan: UndoPlan, onProgress?: (count: number) => void) {
   const changes = plan.changes.toSorted((a, b) => phaseOf(a) - phaseOf(b));
   const limits = { ...BATCH_MAX };
   const lostLeases = new Set<bigint>();
   const revisions: number[] = [];
   const creations = new Creations(cluster, plan);
-  /** Smaller than the limit while the key with a lost lease is being searched for. */
+  /** This is smaller than the limit during the search for a key whose lease has ended. */
   let keysMax = limits.keys;
   for (let next = 0, checkAtMs = 0; next < changes.length; onProgress?.(next)) {
     if (performance.now() >= checkAtMs) {
       await creations.check();
       checkAtMs = performance.now() + HISTORY_INTERVAL_MS;
     }
-    const batch: Change[] = [];
+    const batch: UndoChange[] = [];
     let bytes = 0;
     for (let i = next; i < changes.length && batch.length < keysMax; i++) {
       const change = changes[i]!;
@@ -77,13 +80,13 @@ export const exceedsSizeLimit = ({ errorName, message }: RequestError) =>
   errorName === "requestTooLarge" || /message larger than max/.test(message);
 
 /** The order of writing: 0 creates a key, 1 replaces a value, and 2 deletes a key. */
-export const phaseOf = ({ old, modRevision }: Change) => (!old ? 2 : modRevision === 0 ? 0 : 1);
+export const phaseOf = ({ old, modRevision }: UndoChange) => (!old ? 2 : modRevision === 0 ? 0 : 1);
 
 /**
  * Writes all changes and returns the revision, or writes none and settles those whose keys have
  * changed.
  */
-async function write({ raw, options }: Cluster, batch: readonly Change[]): Promise<number | undefined> {
+async function write({ raw, options }: Cluster, batch: readonly UndoChange[]): Promise<number | undefined> {
   const { succeeded, header, responses } = await raw.kv.txn(
     {
       compare: batch.map(({ key, modRevision }) => ({
@@ -115,14 +118,14 @@ async function write({ raw, options }: Cluster, batch: readonly Change[]): Promi
 
 /** The missing keys of a plan, and what has happened to them since. */
 class Creations {
-  private readonly byKey = new Map<string, Change>();
+  private readonly byKey = new Map<string, UndoChange>();
   /** The revisions of the writes since the last check. */
-  private readonly written = new Map<Change, number>();
+  private readonly written = new Map<UndoChange, number>();
   private checkedRevision: number;
 
   constructor(
     private readonly cluster: Cluster,
-    private readonly plan: Plan,
+    private readonly plan: UndoPlan,
   ) {
     this.checkedRevision = plan.revision;
     for (const change of plan.changes)
@@ -130,7 +133,7 @@ class Creations {
         this.byKey.set(keyString(change.key), change);
   }
 
-  onWritten(batch: readonly Change[], revision: number): void {
+  onWritten(batch: readonly UndoChange[], revision: number): void {
     for (const change of batch) this.written.set(change, revision);
   }
 
@@ -138,7 +141,7 @@ class Creations {
     if (this.byKey.size === 0) return;
     const { cluster, plan, written } = this;
     const revisions = { from: this.checkedRevision + 1, to: await currentRevision(cluster, plan.range) };
-    const late = new Set<Change>();
+    const late = new Set<UndoChange>();
     const completeFrom = await readHistory(cluster, plan.range, revisions, (key, revision, isDelete) => {
       const change = isDelete ? this.byKey.get(keyString(key)) : undefined;
       if (change?.state === "pending") change.state = "changed";

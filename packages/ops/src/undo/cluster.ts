@@ -8,13 +8,13 @@ import { FIRST_PAGE_KEYS, nextPageKeys } from "../read-pages.ts";
 
 export interface Cluster {
   readonly raw: RawApi;
-  /** For each call. */
+  /** The options of each call. */
   readonly options: { readonly timeoutMs?: number; readonly signal?: AbortSignal };
   /** A stream carries only one request, as in a browser. */
   readonly isHalfDuplex?: boolean;
 }
 
-/** As in a range request. */
+/** A range of keys, with the fields of a range request. */
 export interface Range {
   readonly key: Uint8Array;
   readonly rangeEnd: Uint8Array;

@@ -12,12 +12,12 @@ export {
 } from "./cluster.ts";
 export { kubernetesRisks } from "./kubernetes.ts";
 export {
-  type Change,
   mustAgree,
-  type Plan,
   planUndo,
   revisionsName,
   type Source,
   type State,
+  type UndoChange,
+  type UndoPlan,
 } from "./plan.ts";
 export type { SourceLine, SourceRequest } from "./source-protocol.ts";

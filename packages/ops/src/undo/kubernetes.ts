@@ -6,13 +6,13 @@
 
 import { keyString, utf8String } from "@etcd-ts/base";
 import { type WireValue, wireFields } from "@etcd-ts/proto";
-import type { Change } from "./plan.ts";
+import type { UndoChange } from "./plan.ts";
 
 export interface KubernetesRisks {
   /** Changes that write an object with a `deletionTimestamp`. */
-  readonly terminating: Change[];
+  readonly terminating: UndoChange[];
   /** Changes that write an object which cannot be read, and so may have one. */
-  readonly unknown: Change[];
+  readonly unknown: UndoChange[];
 }
 
 const PREFIX = "/registry/";
@@ -23,7 +23,7 @@ const UNREADABLE = ["k8s:enc:", "\xd9\xd9\xf7"];
 const PROTOBUF_PATH = [2, 1, 9];
 
 /** Examines the pending changes under `/registry/`. */
-export function kubernetesRisks(changes: readonly Change[]): KubernetesRisks {
+export function kubernetesRisks(changes: readonly UndoChange[]): KubernetesRisks {
   const risks: KubernetesRisks = { terminating: [], unknown: [] };
   for (const change of changes) {
     const { key, old, state } = change;

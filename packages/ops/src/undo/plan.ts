@@ -42,10 +42,10 @@ export interface Source {
   readKeys(): AsyncIterable<KeyValue>;
 }
 
-/** The last three are reasons to skip a key. */
+/** The state of a change. The last three are reasons to skip its key. */
 export type State = "pending" | "done" | "changed" | "leaseGone" | "tooLarge";
 
-export interface Change {
+export interface UndoChange {
   readonly key: Uint8Array;
   /** What to write. Undefined deletes the key. */
   readonly old: Pick<KeyValue, "value" | "lease"> | undefined;
@@ -56,9 +56,9 @@ export interface Change {
   state: State;
 }
 
-export interface Plan {
+export interface UndoPlan {
   readonly range: Range;
-  readonly changes: readonly Change[];
+  readonly changes: readonly UndoChange[];
   /** A missing key that is deleted again after this revision is skipped. */
   readonly revision: number;
   /** If false, a key that was created and deleted again may have gone unnoticed. */
@@ -71,7 +71,7 @@ const OVERHEAD_BYTES = { change: 400, event: 100 };
 const LEASE_CALLS_MAX = 32;
 
 /** Writes nothing. Throws a `RequestError` with the reason `compacted` if it needs a source. */
-export async function planUndo(cluster: Cluster, request: UndoRequest): Promise<Plan> {
+export async function planUndo(cluster: Cluster, request: UndoRequest): Promise<UndoPlan> {
   const { base, last, only, overwrites, source } = request;
   let { range } = request;
   const revision = await currentRevision(cluster, range, source ? 0 : base);
@@ -104,15 +104,19 @@ export async function planUndo(cluster: Cluster, request: UndoRequest): Promise<
   };
   await source?.readEvents(onEvent);
   const afterSource = (source?.lastRevision ?? base) + 1;
-  // Also what the source has: a restore may have abandoned its revisions and used them again.
+  // The cluster's history is read even for revisions that the source has: a restore may have
+  // abandoned them and used their numbers again.
   let from = base + 1;
   let wanted: Uint8Array[] | undefined;
   if (last) {
     const selected = { from, to: last, needsPuts: true };
-    if (afterSource === from && (await readHistory(cluster, range, selected, onEvent)) > from)
-      throw new Error(
-        `the changes of revision ${from} are in neither the cluster nor the source; try --to-revision ${base}`,
-      );
+    if (afterSource === from) {
+      const readFrom = await readHistory(cluster, range, selected, onEvent);
+      if (readFrom > from)
+        throw new Error(
+          `the changes of revision ${from} are in neither the cluster nor the source; try --to-revision ${base}`,
+        );
+    }
     if (mistakes.size === 0) throw new Error(`${revisionsName(from, last)} changed none of these keys`);
     from = last + 1;
     const sorted = [...mistakes.keys()].sort().map((name) => keyBytes(name));
@@ -128,14 +132,14 @@ export async function planUndo(cluster: Cluster, request: UndoRequest): Promise<
   const isHistoryComplete = completeFrom <= Math.max(from, afterSource);
   if (!isHistoryComplete) {
     // A deletion after the gap is the first one only if the key has lived through the gap.
-    const doubtful = new Set([...mistakes].flatMap(([name, at]) => (at > completeFrom ? [name] : [])));
-    if (doubtful.size > 0)
+    const unverified = new Set([...mistakes].flatMap(([name, at]) => (at > completeFrom ? [name] : [])));
+    if (unverified.size > 0)
       for await (const { key, createRevision } of readKeys(cluster, range, completeFrom))
-        if (createRevision <= base) doubtful.delete(keyString(key));
-    for (const name of doubtful) deletedLater.add(name);
+        if (createRevision <= base) unverified.delete(keyString(key));
+    for (const name of unverified) deletedLater.add(name);
   }
 
-  const changes: Change[] = [];
+  const changes: UndoChange[] = [];
   const oldKeys = source?.readKeys() ?? readKeys(cluster, range, base, wanted);
   for await (const [old, live] of pairs(oldKeys, readKeys(cluster, range, 0, wanted))) {
     if (source && live) mustAgree(base, old, live);
@@ -164,7 +168,7 @@ export async function planUndo(cluster: Cluster, request: UndoRequest): Promise<
 export const revisionsName = (first: number, last: number) =>
   first === last ? `revision ${first}` : `revisions ${first} to ${last}`;
 
-export function isSame(a: Change["old"], b: Change["old"]): boolean {
+export function isSame(a: UndoChange["old"], b: UndoChange["old"]): boolean {
   return a && b ? a.lease === b.lease && equalBytes(a.value, b.value) : a === b;
 }
 
@@ -205,7 +209,7 @@ async function* pairs(left: AsyncIterable<KeyValue>, right: AsyncIterator<KeyVal
   for (; b; b = await next()) yield [undefined, b] as const;
 }
 
-async function skipLostLeases(cluster: Cluster, changes: readonly Change[]): Promise<void> {
+async function skipLostLeases(cluster: Cluster, changes: readonly UndoChange[]): Promise<void> {
   const lost = new Set(changes.flatMap(({ old }) => old?.lease || []));
   const ids = [...lost].values();
   const work = async () => {

@@ -4,7 +4,7 @@
  */
 
 export interface SourceRequest {
-  /** Exactly one of these two is not empty. */
+  /** Exactly one of `snapshot` and `backup` is not empty. */
   readonly snapshot: string;
   readonly backup: string;
   readonly timeline: string;
@@ -14,7 +14,7 @@ export interface SourceRequest {
   readonly rangeEnd: string;
   /** 0 selects the revision of the snapshot. */
   readonly revision: number;
-  /** Of the live cluster, in hexadecimal. */
+  /** The ID of the live cluster, in hexadecimal. */
   readonly clusterId: string;
   /** Keys of the live cluster, by which to recognize its history. */
   readonly samples: readonly string[];

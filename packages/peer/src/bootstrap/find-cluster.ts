@@ -125,8 +125,8 @@ async function joinCluster(
     return failure(`member ${hex(own.id)} has already been bootstrapped`);
   if (found.members.filter(({ isLearner }) => isLearner).length > config.maxLearners)
     return failure("membership: too many learner members in cluster");
-  if (!(await isCompatible(client, found, own.id)))
-    return failure("incompatible with current running cluster");
+  const hasCompatibleVersion = await isCompatible(client, found, own.id);
+  if (!hasCompatibleVersion) return failure("incompatible with current running cluster");
   return { ...found, memberId: own.id };
 }
 

@@ -9,7 +9,7 @@ import { emitModules } from "./emit-file.ts";
 import { readSchema } from "./schema.ts";
 
 const PROTO_DIRECTORY = new URL("../../proto/", import.meta.url);
-/** The sources, not the compiled files. */
+/** The directory of the generated sources, not that of their compiled files. */
 export const GEN_DIRECTORY = new URL("../../src/gen/", import.meta.url);
 
 export function generate(): Map<string, string> {

@@ -14,7 +14,7 @@ interface Comments {
   readonly constant: string | undefined;
 }
 
-/** By the name of the row. */
+/** Returns the comments of the table's rows, by the name of the row. */
 export function rowComments(): ReadonlyMap<string, Comments> {
   const matches = [...readFileSync(TABLE_SOURCE, "utf8").matchAll(DOCUMENTED_ROW)];
   return new Map(

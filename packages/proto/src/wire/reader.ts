@@ -30,7 +30,7 @@ import { BYTES } from "./writer.ts";
 export const NESTING_DEPTH_MAX = 500;
 
 const ASCII_LOOP_MAX = 24;
-/** More than a buffer can have, and still a small integer for V8. */
+/** Stands for no limit: no buffer has this many fields, and it is still a small integer for V8. */
 const ANY_NUMBER = 2 ** 30 - 1;
 
 export class Reader {

@@ -106,7 +106,7 @@ export class Archive {
       for (const key of recipients) archive.encrypter!.addRecipient(key);
       for (const key of identities) archive.decrypter!.addIdentity(key);
     } catch {
-      // The library's message may quote the key.
+      // The library's message is not passed on, because it may quote the key.
       const expected = recipients.length > 0 ? "public key (age1...)" : "private key (AGE-SECRET-KEY-1...)";
       throw new Error(`expected an age ${expected}`);
     }
@@ -180,12 +180,14 @@ export class Archive {
     return head;
   }
 
-  /** A segment counts as archived only after this. */
+  /** Writes the record `head`. A segment counts as archived only after this call. */
   async writeHead(segment?: Head["segment"]): Promise<void> {
     await this.writeRecord(HEAD, { format: FORMAT, segment });
   }
 
-  /** Undefined if there is none. Throws a `DamageError` if it is not authentic. */
+  /**
+   * Returns a record, or undefined if it is missing. Throws a `DamageError` if it is not authentic.
+   */
   async readRecord<T>(path: string): Promise<T | undefined> {
     const content = await this.store.get(path);
     if (content === undefined) return undefined;

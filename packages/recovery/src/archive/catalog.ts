@@ -36,11 +36,14 @@ export interface Point {
 export interface FileInfo extends Point {
   /** The index of the first entry of a segment. 0 for a snapshot. */
   readonly first: number;
-  /** The fingerprint of the timeline's head, which the writer's log had. `UNKNOWN` if none. */
+  /**
+   * The fingerprint of the timeline's head when the file was written, which the writer's log
+   * contained. `UNKNOWN` if none is recorded.
+   */
   readonly parent: string;
-  /** Hexadecimal. It is for messages: equal cluster IDs prove nothing. */
+  /** The cluster ID in hexadecimal. Equal cluster IDs do not prove a common history. */
   readonly clusterId: string;
-  /** Random for each run of a member, so all files of one writer are of one log. */
+  /** A name that is random for each run of a member, so all files of one writer are of one log. */
   readonly writer: string;
   /** A hash of the recipients, or `UNENCRYPTED`. */
   readonly keys: string;
@@ -81,7 +84,7 @@ export interface CheckRecord {
 /** The authentic files of a timeline, each kind in ascending order. */
 export interface Catalog {
   readonly timeline: string;
-  /** Undefined if it is missing or not authentic. */
+  /** The record `origin`. Undefined if it is missing or not authentic. */
   readonly origin: TimelineOrigin | undefined;
   readonly snapshots: readonly ArchiveFile[];
   readonly segments: readonly ArchiveFile[];
@@ -96,7 +99,7 @@ export type Begun = Catalog & { readonly head: ArchiveFile };
 
 /** Files without a gap. Each point from the first snapshot to `end` can be restored. */
 export interface Chain {
-  /** If there is none, nothing in the chain can be restored. */
+  /** The snapshots within the chain. Without one, nothing in the chain can be restored. */
   readonly snapshots: ArchiveFile[];
   readonly segments: ArchiveFile[];
   readonly end: ArchiveFile;

@@ -17,7 +17,7 @@ const PARTIAL = ".partial";
 const PARTIAL_NAME = /^[0-9a-f-]{36}\.partial$/;
 /** A partial file that is unchanged for this long was left by a crash. */
 const ABANDONED_MS = 3_600_000;
-/** Opening a pipe would block without the last flag. */
+/** Without `O_NONBLOCK`, opening a named pipe would block. */
 const READ_FLAGS = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 
 export class DirectoryStore implements ObjectStore {
@@ -76,7 +76,10 @@ export class DirectoryStore implements ObjectStore {
       if (await this.hasDirectory(dirname(path))) await rm(join(this.root, path), { force: true });
   }
 
-  /** Throws if the name is that of something else. The root itself may be a link. */
+  /**
+   * Returns whether a directory exists. Throws if the name is that of a file or a link; only the
+   * root itself may be a link.
+   */
   private async hasDirectory(name: string): Promise<boolean> {
     if (name === ".") return true;
     const path = join(this.root, name);
@@ -92,7 +95,7 @@ export class DirectoryStore implements ObjectStore {
     await syncPath(this.root);
   }
 
-  /** Members could not read what an operator has written as root. */
+  /** When run as root, gives a path to the archive's owner. Otherwise members could not read it. */
   private async leaveToOwner(path: string): Promise<void> {
     if (process.geteuid?.() !== 0) return;
     const { uid, gid } = await stat(this.root);

@@ -42,7 +42,7 @@ export async function initialize(archive: Archive, id = randomId()): Promise<boo
       `the location has a backup, but its file "${HEAD}" is missing or damaged. If you know that the newest files are there, add --rebuild-head`,
     );
   if (!failure.isMissing) throw failure;
-  // An interrupted run has left one authentic timeline.
+  // An interrupted run leaves an authentic timeline, so any other one points to a wrong secret.
   if ((await archive.store.directories()).filter((name) => TIMELINE.test(name)).length > catalogs.length)
     throw new StorageError(
       "the location has timelines that are not authentic: the secret is missing or wrong",
@@ -105,7 +105,7 @@ export async function requestSnapshot(archive: Archive, waitMs: number) {
   );
 }
 
-/** Downloads a file. Rejects if that fails. */
+/** Downloads a file, and returns whether its tag is right. Rejects if the download fails. */
 export async function isIntact(archive: Archive, file: ArchiveFile): Promise<Verdict> {
   try {
     await archive.authenticate(file);

@@ -30,7 +30,7 @@ export interface EmptyMember {
   readonly name: string;
   readonly initialCluster: readonly InitialMember[];
   readonly token: string;
-  /** `--initial-cluster-state=existing`, which outlives the join that it was set for. */
+  /** Whether `--initial-cluster-state=existing` is set. The flag can remain long after the join. */
   readonly joins: boolean;
   readonly forcesNewCluster: boolean;
   /** Whether the data directory has other files than a WAL. */
@@ -45,7 +45,10 @@ export type StartDecision =
   | { readonly kind: "wait"; readonly reason: string; readonly command?: "init" | "restore-cluster" }
   | { readonly kind: "reject"; readonly reason: string };
 
-/** A running cluster decides. Returns undefined if no peer is known to be in one. */
+/**
+ * Decides the start by the reports of a running cluster. Returns undefined if no peer is known to
+ * be in one.
+ */
 export function decideByPeers(member: EmptyMember, peers: readonly PeerReport[]): StartDecision | undefined {
   // Publishing takes a quorum, so a cluster without a published member has never served.
   const running = peers.filter(({ members }) => members.some(isPublished));

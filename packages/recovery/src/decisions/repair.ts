@@ -57,7 +57,7 @@ export interface SourceEvidence {
   readonly hasChecksums: boolean;
   /** The members that a CORRUPT alarm names. 0 stands for all. */
   readonly corruptMembers: readonly bigint[];
-  /** Undefined if the WAL lacks that entry. */
+  /** The term of the WAL's entry at the source's index. Undefined if the WAL lacks that entry. */
   readonly termInWal: number | undefined;
   /** The first index after the source's from which the WAL has every entry. */
   readonly firstReplayableIndex: number;
@@ -86,7 +86,9 @@ export interface BackupProvenance {
   readonly checkFailure: string | undefined;
 }
 
-/** Everything in it was observed after the damaged member had stopped. */
+/**
+ * The evidence about a peer's database. All of it was observed after the damaged member stopped.
+ */
 export interface PeerProvenance {
   readonly kind: "peer";
   readonly memberId: bigint;
@@ -174,7 +176,8 @@ export function isWalComplete(member: MemberEvidence): Verdict {
       `the database is at index ${databaseIndex}, so the end of the WAL is lost after index ${lastIndex}`,
     );
   if (otherVoters === undefined) return mayBeTruncated("it does not tell who the voters are");
-  // The database lags behind the WAL, so it is no witness of the last acknowledgements and votes.
+  // The database lags behind the WAL, so it cannot prove that the WAL has the last acknowledged
+  // entries and votes.
   if (otherVoters.length > 0)
     return mayBeTruncated("only the other voters can tell what this member has acknowledged");
   if (archivedIndex === undefined)
@@ -279,7 +282,8 @@ function isSourceSound(member: MemberEvidence, source: SourceEvidence, from: Pro
     hash: peer?.hash,
     otherHashes: peer?.otherHashes ?? [],
   };
-  // A copy would give a peer's wrong value the majority.
+  // A peer's database needs another member's hash: if it had a wrong value, a copy would give that
+  // value the majority.
   const verdict = isDataSound(evidence, peer !== undefined && otherVoters.length > 0);
   const corrupt = (reason: string) => `the source may be corrupt: ${reason}`;
   if (verdict.value === "no") return no(corrupt(verdict.reason));

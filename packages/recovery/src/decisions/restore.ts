@@ -67,7 +67,8 @@ function hasTarget(catalog: Begun, { by, value }: Target, begun: readonly Begun[
  */
 export function startingSnapshots(catalog: Begun, target: Target): ArchiveFile[] {
   const ancestors = ancestorsOf(catalog);
-  // From the head on, no segment is replayed that could contradict it.
+  // A snapshot at or after the head must be a proven ancestor, because no segment is replayed that
+  // could contradict it.
   const isUsable = (file: ArchiveFile) =>
     file[target.by] <= target.value && (ancestors.has(file) || file.last < catalog.head.last);
   return chainsOf(catalog).flatMap(({ snapshots }) => {

@@ -28,7 +28,7 @@ const LOG_BYTES_PER_SNAPSHOT_MIN = 64 * 1024 * 1024;
 export const BEYOND_THE_LOG = "beyond";
 
 export interface UploadEvidence {
-  /** The ID is in hexadecimal. */
+  /** The ID of this member's cluster, in hexadecimal. */
   readonly clusterId: string;
   /** The value of `keys` in this member's files. */
   readonly keys: string;
@@ -99,7 +99,7 @@ export interface SnapshotEvidence {
 
 export interface SnapshotNeed {
   readonly reason: string;
-  /** Whether the head cannot be restored without it. */
+  /** Whether the head cannot be restored without a new snapshot. */
   readonly isUrgent: boolean;
   /** The last file before a gap. */
   readonly gapAfter?: ArchiveFile | undefined;
@@ -122,7 +122,7 @@ export function decideSnapshot(evidence: SnapshotEvidence): SnapshotNeed | undef
   }
   const segments = catalog.segments.filter(({ last }) => last > snapshot.last);
   if (conflictIndex > snapshot.last) return { reason: "another cluster has written too", isUrgent: true };
-  // The old private key may be lost.
+  // New recipients need a new snapshot, because the old private key may be lost.
   if ([snapshot, ...segments].some((file) => file.keys !== keys))
     return { reason: "the recipients have changed", isUrgent: true };
   if (knownToRequest?.includes(snapshot.path)) return { reason: "it was requested", isUrgent: false };

@@ -1,6 +1,7 @@
 /**
- * The source of `--auto-repair`. It has no overrides, so a member with other voters is repaired
- * only from its leader, and the only voter only from the backup.
+ * `--auto-repair`: chooses the source, and repairs from it. No operator can override a verdict, so
+ * a member with other voters is repaired only from its leader, and the only voter only from the
+ * backup.
  */
 
 import { errorMessage, HERE, type Logger } from "@etcd-ts/base";
@@ -45,7 +46,7 @@ async function fetchFromBackup(repair: Repair, openArchive: AutoSources["openArc
   if (openArchive === undefined) throw new RepairError("the only voter has no --backup-url");
   const archive = await openArchive();
   const match = await examineBackup(repair, archive);
-  // A download can take long, and would not change this verdict.
+  // The WAL is checked first, since a download can take long and would not change this verdict.
   const isComplete = isWalComplete(repair.evidence);
   if (isComplete.value !== "yes") throw new RepairError(isComplete.reason);
   const onDamage = (error: string) => log.warn(HERE, "found damage in the backup", { error });

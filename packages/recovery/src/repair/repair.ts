@@ -8,6 +8,7 @@
  * interruption the member either still has its damaged database, or its start completes the repair.
  */
 
+import { createHash } from "node:crypto";
 import { assert, EMPTY_BYTES, utf8String } from "@etcd-ts/base";
 import { removeCheckpoint } from "@etcd-ts/mvcc";
 import {
@@ -36,13 +37,17 @@ import {
   type DataDirectory,
   type Disk,
   type DiskFile,
+  decodeRecordKey,
   decodeV2Store,
   encodeV2Store,
   hasChecksums,
+  isInRange,
   LockedWal,
+  type LostRange,
   type OpenedDatabase,
   PAGE_BYTES_DEFAULT,
   parentOf,
+  Salvage,
   Snapshotter,
   WalBatch,
   WalError,
@@ -60,7 +65,6 @@ import {
   type SourceEvidence,
 } from "../decisions/repair.ts";
 import { Replica } from "../restore/replica.ts";
-import { differingBucket } from "./compare.ts";
 import { readableIndexOf } from "./find-damage.ts";
 
 /** A start removes this file, as it removes all whose names begin with `tmp`. */
@@ -184,7 +188,8 @@ export class Repair {
     const snapshotter = new Snapshotter(disk, directory.snap);
     const snapshotIndex = isSnapshot ? plan.index : log.snapshot.index;
     snapshotter.keepDatabase(SOURCE_NAME, snapshotIndex);
-    // A damaged database keeps the member from starting until the WAL is complete.
+    // The member must not start until the WAL is complete. A damaged database ensures that, so an
+    // invalid file stands in for a missing one.
     const isMissing = !disk.exists(directory.database);
     if (isMissing) this.writeInvalidDatabase();
     this.completeWal(plan, source);
@@ -247,14 +252,16 @@ export class Repair {
       databaseIndex: this.lock && readableIndexOf(this.lock),
       membership,
       v2Data: findV2Data(this.disk, this.directory, this.log, undefined),
-      // A member that is still joining has not seen its voters yet.
+      // A member that is still joining has not seen the voters yet, so an empty list means
+      // "unknown".
       otherVoters: isVoter || others?.length ? others : undefined,
     };
   }
 
   /**
-   * Whether a change was accepted depends on flags, and an uncommitted one may have taken effect.
-   * So every addition counts, and only a committed removal does.
+   * Returns the members that may be voters. Whether a membership change was accepted depends on
+   * flags, and an uncommitted one may have taken effect. So every addition counts, but a removal
+   * counts only if it is committed.
    */
   private possibleVoters(): bigint[] | undefined {
     const members = this.snapshotMembers()?.members;
@@ -403,7 +410,9 @@ export class Repair {
   }
 }
 
-/** The first three lines say what is known, and the others are the steps. */
+/**
+ * Describes a plan for the operator: three lines say what is known, and the others are the steps.
+ */
 export function planText(member: MemberEvidence, plan: RepairPlan): string[] {
   const { snapshotIndex, databaseIndex = 0, lastIndex } = member;
   const replayed = plan.step === "install-as-snapshot" ? 0 : Math.max(snapshotIndex, databaseIndex);
@@ -435,4 +444,44 @@ function mustHaveMembers(replica: Replica, recorded: ConfState): void {
 
 function membersText({ voters, learners }: ConfState): string {
   return `${voters.map(String).sort()}/${learners.map(String).sort()}`;
+}
+
+const COMPARED_BUCKETS = ["key", "lease", "alarm", "authUsers", "authRoles"];
+
+/**
+ * Compares a rebuilt database with what is readable of the damaged one, at the same index. A
+ * complete log does not prove an equal state: an earlier release may have applied its entries under
+ * other rules, and a snapshot may be corrupt. Nor does an equal result, since damaged pages are
+ * left out, so this can only prevent a repair.
+ *
+ * Returns the first bucket that differs. Records before `compactRevision` are left out, because
+ * they may be half removed.
+ */
+function differingBucket(damaged: DiskFile, rebuilt: DiskFile, compactRevision: number): string | undefined {
+  const salvage = new Salvage(damaged);
+  const expected = digestsOf(salvage, [], compactRevision);
+  const found = digestsOf(new Salvage(rebuilt), salvage.lost, compactRevision);
+  return COMPARED_BUCKETS.find((_, i) => expected[i] !== found[i]);
+}
+
+function digestsOf(database: Salvage, omitted: readonly LostRange[], compactRevision: number): string[] {
+  const hashes = COMPARED_BUCKETS.map(() => createHash("sha256"));
+  database.readTree((bucket) => {
+    const hash = hashes[COMPARED_BUCKETS.indexOf(bucket)];
+    const ranges = omitted.filter((range) => range.bucket === bucket || range.bucket === "");
+    return (key, value) => {
+      if (hash === undefined || ranges.some((range) => isInRange(range, key))) return;
+      if (bucket === "key" && isCompacted(key, compactRevision)) return;
+      hash.update(key);
+      // The values of leases are left out, because the stored TTLs depend on a member's flags.
+      if (bucket !== "lease") hash.update(value);
+    };
+  });
+  return hashes.map((hash) => hash.digest("hex"));
+}
+
+/** Releases differ in whether a tombstone at the compact revision stays. */
+function isCompacted(key: Uint8Array, compactRevision: number): boolean {
+  const { main = 0, tombstone } = decodeRecordKey(key) ?? {};
+  return main < compactRevision || (main === compactRevision && tombstone === true);
 }

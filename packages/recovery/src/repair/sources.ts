@@ -30,7 +30,8 @@ export async function examineBackup(repair: Repair, archive: Archive): Promise<M
   for (const run of repair.entriesFrom(1))
     for (const { catalog, last, fingerprint } of points)
       if (fingerprintIn(run, last) === fingerprint) matches.push({ catalog, index: last });
-  // The WAL may have lost the very entries that would match.
+  // If nothing matches but a timeline of this cluster is ahead, the reach of the backup stays
+  // unknown: the WAL may have lost the very entries that would match.
   const isAhead = ({ head }: Begun) => head.clusterId === hex(clusterId) && head.last > lastIndex;
   const match = matches.at(-1);
   if (match !== undefined || !catalogs.some(isAhead)) repair.archivedIndex = match?.catalog.head.last ?? 0;

@@ -18,7 +18,7 @@ const POLL_MS = 1000;
 const WAIT_MS_MAX = 60_000;
 
 export interface LiveCluster {
-  /** It is at least that of every write that was acknowledged before the call. */
+  /** Returns a position at or after every write that was acknowledged before the call. */
   position(): Promise<{ readonly clusterId: string; readonly index: number; readonly revision: number }>;
   hashKv(revision: number): Promise<KeyValueHash | "compacted" | "future">;
 }
@@ -107,7 +107,8 @@ async function recentTimeline(archive: Archive, { cluster, ageMsMax, timeline }:
     const { head } = catalog;
     if (live && head.clusterId !== live.clusterId)
       throw new DamageError(`the backup is of cluster ${head.clusterId}, and not of ${live.clusterId}`);
-    // A restore begins the indexes anew, and can keep the cluster ID.
+    // The revision is compared too, because a restore restarts the indexes and can keep the cluster
+    // ID.
     const isCaughtUp = live !== undefined && head.last >= live.index && head.revision >= live.revision;
     // A time in the future shows only that a clock is wrong.
     const isRecent = ageMsMax === undefined || isCaughtUp || Math.abs(Date.now() - head.timeMs) <= ageMsMax;

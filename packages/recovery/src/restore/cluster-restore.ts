@@ -132,7 +132,8 @@ export class EmptyStart {
         onWarning: (error) => log.warn(HERE, "found damage in the backup", { error }),
       });
       writeRestored(disk, staged, { name: member.name, members: member.initialCluster, token }, log);
-      // This comes first, or a start without the volume could restore again and fork the cluster.
+      // The use of the consent is recorded before the rename. Otherwise a start without the volume
+      // could restore again and fork the cluster.
       await archive.writeRecord(this.usePath(token), { name: member.name, timeMs: nowMs() });
       if (hasFiles(disk, directory.member) || walExists(disk, directory.wal))
         throw new Error("the data directory is no longer empty");

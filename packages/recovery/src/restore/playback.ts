@@ -22,7 +22,7 @@ import type { Target } from "../decisions/restore.ts";
 import { Replica } from "./replica.ts";
 import { storeSnapshot } from "./snapshot-stream.ts";
 
-/** Far more than the backlog of a member. */
+/** The limit on a decompressed segment. It is far more than the backlog of a member can hold. */
 const SEGMENT_BYTES_MAX = 512 * 1024 * 1024;
 /** A day has thousands of small segments, so downloads overlap, up to this many and this size. */
 const READ_AHEAD = { files: 16, bytes: 1024 * 1024 };
@@ -30,11 +30,11 @@ const READ_AHEAD = { files: 16, bytes: 1024 * 1024 };
 const CLOCK_SKEW_MS = 5000;
 
 export interface ReplayHooks {
-  /** Stored bytes read, and an estimate of those needed. */
+  /** Reports the stored bytes that were read, and an estimate of the total. */
   onProgress?(done: number, total: number): void;
-  /** A file is unusable, for the reason `cause`. The replay continues if it can. */
+  /** Called when a file is unusable, for the reason `cause`. The replay continues if it can. */
   onDamage?(message: string, cause: Error): void;
-  /** The data is usable, but not what the caller may expect. A message can repeat. */
+  /** Called when the data is usable, but not what the caller may expect. A message can repeat. */
   onWarning?(message: string): void;
 }
 
@@ -44,7 +44,7 @@ export class Playback {
   timeMs: number;
   /** The segments that reach the snapshot or beyond, by their first index. */
   private readonly segments: ArchiveFile[];
-  /** The same, the snapshot and the head, by their last index. */
+  /** Those segments, the snapshot and the head, ordered by their last index. */
   private readonly points: ArchiveFile[];
   private readonly downloads = new Map<ArchiveFile, Promise<Segment | Error>>();
   private readonly bytesNeeded: number;
@@ -166,7 +166,10 @@ export class Playback {
     return this.distanceToTarget(replica) <= 0;
   }
 
-  /** Counts entries or revisions. Returns infinity for a time, which only batches have. */
+  /**
+   * Returns how many entries or revisions remain up to the target. For a target time it returns
+   * infinity, because only batches have times.
+   */
   private distanceToTarget({ index, store }: Replica): number {
     const { by, value } = this.target;
     if (by === "timeMs") return Number.POSITIVE_INFINITY;

@@ -115,7 +115,7 @@ export class Replica {
     return {
       ...this.summary,
       hashKv: outcome.error === undefined ? outcome.result.hash : outcome.error,
-      // The stored TTLs depend on the flags of a member.
+      // Only the IDs of leases are hashed, because the stored TTLs depend on a member's flags.
       leaseIds: hash(this.records("lease").map(([id]) => id)),
       users: hash([...this.records("authUsers"), ...this.records("authRoles")].flat()),
       authEnabled: this.state.auth.enabled,
@@ -191,7 +191,7 @@ export class Replica {
   }
 }
 
-/** Apart from those in `Origin`, none of these affects the state. */
+/** Apart from the settings in `Origin`, none of these affects the state. */
 const SETTINGS: MemberSettings = {
   name: "",
   clientUrls: [],

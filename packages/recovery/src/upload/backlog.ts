@@ -11,7 +11,7 @@ import {
 } from "../archive/batch.ts";
 
 const SEGMENT_BYTES = 8 * 1024 * 1024;
-/** The memory of a batch beside its data. */
+/** The memory that a batch takes in addition to its data. */
 const OVERHEAD_BYTES = 512;
 
 export class Backlog {
@@ -29,7 +29,7 @@ export class Backlog {
     return this.batches.at(-1)?.last ?? 0;
   }
 
-  /** How many full segments are pending. They are smaller if the limit is low. */
+  /** How many segments the pending batches fill. Segments are smaller if `bytesMax` is low. */
   get pendingSegments(): number {
     return this.pendingBytes / Math.min(SEGMENT_BYTES, this.bytesMax / 16);
   }
@@ -73,14 +73,15 @@ export class Backlog {
       const follows = before?.last === batch.first - 1;
       if (canEnd(before) && (!follows || bytes >= 2 * SEGMENT_BYTES)) break;
       if (!follows) segment = [];
-      // After a restart, archived entries are applied again. They must keep their first time.
+      // After a restart, archived entries are applied again. They are cut off here, so that the
+      // archive keeps the time at which they were first applied.
       segment.push(batchAfter(batch, this.archivedIndex));
       bytes += batch.data.length;
     }
     return canEnd(segment.at(-1)) ? segment : [];
   }
 
-  /** The last batch stays, for the fingerprints of the next one. */
+  /** Drops the oldest batches, but never the last: the next batch's fingerprints depend on it. */
   private dropWhile(condition: (oldest: Batch) => boolean): void {
     while (this.batches.length > 1 && condition(this.batches[0]!))
       this.bytes -= this.batches.shift()!.data.length + OVERHEAD_BYTES;

@@ -107,7 +107,8 @@ export class MemberSource implements Source {
         onOpen: (job, bytes) => {
           const databaseBytesMax = growthLimit(bytes, member.status.quotaBytes);
           this.snapshot = { job, databaseBytesMax, isComplete: false };
-          // The member may have applied more by now, so this must come from the committed root.
+          // The member may have applied more entries by now, so index and revision must come from
+          // the committed root.
           const { index, revision } = this.member.committed;
           resolve({ last: index, revision });
         },
@@ -141,7 +142,10 @@ export class MemberSource implements Source {
   }
 }
 
-/** Half of the remaining quota, but never its last tenth, which repeated attempts would use up. */
+/**
+ * Returns the size to which the database may grow while a snapshot is open. It may use half of the
+ * remaining quota, but never the quota's last tenth, which repeated attempts would use up.
+ */
 export function growthLimit(bytes: number, quotaBytes: number): number {
   if (quotaBytes <= bytes) return Number.POSITIVE_INFINITY;
   return Math.max(bytes, Math.min((bytes + quotaBytes) / 2, 0.9 * quotaBytes));

@@ -14,30 +14,33 @@ export interface BackupSettings {
   readonly retentionMs: number;
   readonly backlogBytesMax: number;
   readonly walDirectory: string;
-  /** The shell words after the name of a subcommand of `etcdutl backup`, for advice. */
+  /** The arguments that follow a subcommand of `etcdutl backup`, for advice in error messages. */
   readonly commandWords: string;
   readonly origin: Origin;
 }
 
-/** The member, as the uploader sees it. What it has applied arrives before each result. */
+/**
+ * The member, as the uploader sees it. The batches that it has applied reach the uploader before
+ * the result of each call.
+ */
 export interface Source {
   /** 0 for the leader. Otherwise the member's position among all members by ID, from 1. */
   rank(): Promise<number>;
   /** Applies all that is committed, and returns the applied index. Rejects without a quorum. */
   catchUp(): Promise<number>;
-  /** Returns the ID in hexadecimal. */
+  /** Returns the cluster ID in hexadecimal. */
   clusterId(): Promise<string>;
   hasCorruptAlarm(): Promise<boolean>;
   /** Whether the database may be copied. Makes every member read its database. */
   isDataSound(): Promise<Verdict>;
   /** Returns the index and the revision of the snapshot. Only one can be open. */
   openSnapshot(): Promise<{ readonly last: number; readonly revision: number }>;
-  /** Returns undefined at the end. */
+  /** Returns the next chunk of the open snapshot, or undefined at its end. */
   readSnapshot(): Promise<Uint8Array | undefined>;
   closeSnapshot(): Promise<void>;
 }
 
-/** Times are Unix times, or 0 if there is none. */
+/** The state of the backup. Its times are Unix milliseconds, or 0 if there is no such event. */
 export class BackupStatus {
   /** When the oldest entry was applied that is not known to be restorable. */
   exposedSinceMs = 0;

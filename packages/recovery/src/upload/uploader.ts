@@ -77,9 +77,12 @@ export class Uploader {
   private uploadAfter: Deadline;
   private inspectAfter: Deadline;
   private warnAfter: Deadline;
-  /** Until then, the member leaves a gap or a missing proof to others that may know more. */
+  /**
+   * Until this deadline the member does not upload after a gap, or give up for lack of a proof,
+   * because another member may know more.
+   */
   private deferral: Deadline | undefined;
-  /** Since when the end of the timeline lacks a snapshot. 0 if it has one. */
+  /** The time since which no snapshot can restore the end of the timeline, or 0 if one can. */
   private unrestorableSinceMs = 0;
   private reportedGap = "";
   private failedInspections = 0;
@@ -123,7 +126,8 @@ export class Uploader {
     if (!this.inspectAfter.hasPassed && !this.pollAfter.hasPassed) return;
     this.inspecting = this.maybeInspect(this.current!).catch((error) => {
       this.counters.hasFailedSnapshot = true;
-      // A comparison makes all members read their databases, so it is not repeated early.
+      // A comparison of hashes makes all members read their databases, so a suspicion of corruption
+      // is not examined again early.
       if (!this.counters.suspectsCorruption) {
         this.inspectIn(Math.min(2 ** this.failedInspections, INSPECTION_INTERVALS / 10));
         this.failedInspections++;
@@ -143,7 +147,7 @@ export class Uploader {
 
   // ---- the log ----------------------------------------------------------------------------------
 
-  /** Resolves with false after a failure. `isUrgent` does not wait for this member's slot. */
+  /** Resolves with false after a failure. An urgent upload does not wait for this member's slot. */
   private async runUpload(isUrgent: boolean): Promise<boolean> {
     while (this.uploading !== undefined) await this.uploading;
     let hasFailed = false;
@@ -196,7 +200,10 @@ export class Uploader {
     this.deferral = undefined;
   }
 
-  /** Returns whether the member still waits for others, which it does for so many intervals. */
+  /**
+   * Starts to wait `intervals` for other members, unless it already does. Returns whether the wait
+   * continues.
+   */
   private defer(intervals: number): boolean {
     const { intervalMs } = this.settings;
     this.deferral ??= this.deadline(intervals * intervalMs);
@@ -214,7 +221,7 @@ export class Uploader {
     if (!this.uploadAfter.hasPassed) return false;
     if (rank === 0 && this.current === undefined) return true;
     const { pendingSinceMs, pendingSegments } = this.backlog;
-    // The clock may have been set back.
+    // The difference is absolute, because the clock may have been set back.
     const intervals = Math.abs(this.host.nowMs() - pendingSinceMs) / this.settings.intervalMs;
     return intervals >= 2 - 1 / (1 + rank / 2) || pendingSegments >= (rank === 0 ? 1 : 3 + rank);
   }
@@ -260,7 +267,8 @@ export class Uploader {
         this.inspectIn(0);
       }
     this.moveTo(head && { timeline, head });
-    // This is not done after an upload, since the batches must be compared with concurrent ones.
+    // Batches are dropped here and not right after their upload, because the loop above must first
+    // compare them with what other members have uploaded meanwhile.
     backlog.dropArchived();
     return timeline;
   }
@@ -277,7 +285,8 @@ export class Uploader {
   /** The fingerprint of this member's log at the end of a segment. */
   private async fingerprintAt(head: ArchiveFile): Promise<string> {
     const { backlog, host } = this;
-    // The backlog may have overflowed since this member wrote or compared it.
+    // A head that this member wrote, or has compared before, is accepted as it is: its entries may
+    // have left the backlog since.
     if (head.writer === host.writer || head.fingerprint === this.current?.head.fingerprint)
       return head.fingerprint;
     if (head.last > backlog.lastIndex) {
@@ -318,7 +327,7 @@ export class Uploader {
   private async maybeInspect({ timeline }: NonNullable<Uploader["current"]>): Promise<void> {
     this.pollAfter = this.deadline(REQUEST_INTERVALS * this.settings.intervalMs);
     if (this.inspectAfter.hasPassed) return await this.inspect(timeline);
-    // A failure has its own pace of retries.
+    // After a failure, `tick` has scheduled the retry, and a request does not advance it.
     if (this.counters.hasFailedSnapshot) return;
     const request = await this.readRequest(timeline).catch((error) => this.onFailure(error));
     if (request && request.timeMs !== this.seenRequestMs) await this.inspect(timeline);
@@ -339,7 +348,8 @@ export class Uploader {
     const decision = await this.decide(await this.source.clusterId(), await archive.catalogs());
     const catalog = decision.kind === "continue" ? decision.catalog : undefined;
     if (catalog?.timeline !== timeline || !isBegun(catalog)) {
-      // An idle member would not notice otherwise that its timeline is gone, or is another's.
+      // The timeline is gone, or belongs to another cluster. Marking the backlog as pending makes
+      // even an idle member look for its timeline again.
       this.backlog.markArchived(0);
       return this.inspectIn(2);
     }
@@ -357,20 +367,21 @@ export class Uploader {
     };
     const need = isUploader ? decideSnapshot(evidence) : undefined;
     if (need !== undefined) this.noteNeed(catalog, need);
-    // The checks that raise the alarm are off by default.
+    // The hashes are compared here, because the checks that raise a CORRUPT alarm are off by
+    // default.
     if (need !== undefined || this.soundness?.value === "no")
       this.soundness = await this.source.isDataSound();
     await this.mustNotSuspectCorruption();
     try {
       if (need !== undefined) await this.uploadSnapshot(timeline, need.reason);
     } finally {
-      // The snapshot may have failed for lack of space.
+      // Retention runs even if the snapshot has failed, since the cause may be a lack of space.
       if (settings.retentionMs > 0)
         await this.removeExpired(catalog).catch((error) => this.onExpiryFailure(error));
     }
     if (!isUploader) return;
     this.seenRequestMs = request?.timeMs;
-    // Otherwise another gap has appeared meanwhile.
+    // A changed deadline means that another gap has appeared during this inspection.
     if (inspectAfter === this.inspectAfter) this.unrestorableSinceMs = 0;
     this.failedInspections = 0;
     counters.hasFailedSnapshot = false;
@@ -384,7 +395,10 @@ export class Uploader {
     this.host.log.warn(HERE, "the backup has a gap", { timeline, "after-revision": gapAfter.revision });
   }
 
-  /** A snapshot of unknown soundness is better than none, and replaces no other. */
+  /**
+   * Throws if there is evidence of corruption. Unknown soundness passes: such a snapshot is better
+   * than none, and replaces no other.
+   */
   private async mustNotSuspectCorruption(): Promise<void> {
     const verdict = (await this.source.hasCorruptAlarm()) ? no("a CORRUPT alarm is active") : this.soundness;
     this.counters.suspectsCorruption = verdict?.value === "no";
@@ -409,7 +423,7 @@ export class Uploader {
       ? await isIntact(archive, expiry.base)
       : unknown("the snapshot was not read");
     if (isBaseIntact.value === "no") await archive.recordDamage(timeline, isBaseIntact.reason);
-    // A check or an alarm may have come during a long transfer.
+    // A failed check or an alarm may have come during a long download, so both are read again.
     const check = await archive.lastCheck(timeline);
     this.counters.hasFailedVerification = check.failure !== undefined;
     await this.mustNotSuspectCorruption();

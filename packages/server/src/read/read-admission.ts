@@ -92,7 +92,8 @@ export class ReadAdmission {
   /** Drops only as much as the head needs. If that is not enough, a new measurement begins. */
   private dropSlowReaders(): void {
     while (this.mustPause && this.nowMs - this.measuredSinceMs >= READ_PAUSE_MS) {
-      if (this.memory.dropUnread(this.missingBytes)) continue;
+      const hasDropped = this.memory.dropUnread(this.missingBytes);
+      if (hasDropped) continue;
       this.memory.expectReading((unreadBytes) => Math.min(Math.ceil(DUE_SHARE * unreadBytes), DUE_BYTES_MAX));
       this.measuredSinceMs = this.nowMs;
     }

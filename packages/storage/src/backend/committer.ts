@@ -96,7 +96,10 @@ export class Committer {
       disk.syncDirectory(parentOf(path));
     }
     const created = !disk.exists(path);
-    if (created && !createDatabase(disk, path, BUCKETS)) return undefined;
+    if (created) {
+      const isOurs = createDatabase(disk, path, BUCKETS);
+      if (!isOurs) return undefined;
+    }
     const database = Database.open(disk, path, { ...options, buckets: databaseBuckets() });
     if (database === undefined) return undefined;
     const file = new NodeFile(disk.open(path, "read"), database.pageBytes);
@@ -175,7 +178,8 @@ export class Committer {
 
   /** Runs one slice of background work. Returns false if there is none left. */
   work(): boolean {
-    if (!this.current.database.findFreePages(SLICE_BYTES)) return true;
+    const knowsFreePages = this.current.database.findFreePages(SLICE_BYTES);
+    if (!knowsFreePages) return true;
     if (this.defragmentation !== undefined) this.advance(this.defragmentation);
     return this.defragmentation !== undefined;
   }
@@ -315,7 +319,8 @@ function readSmallBuckets(walk: TreeWalk): { small: SmallEntry[]; missingBuckets
   const small: SmallEntry[] = [];
   const missingBuckets: BucketName[] = [];
   for (const bucket of BUCKETS) {
-    if (!walk.enter(utf8Bytes(bucket))) missingBuckets.push(bucket);
+    const hasBucket = walk.enter(utf8Bytes(bucket));
+    if (!hasBucket) missingBuckets.push(bucket);
     else if (bucket !== "key") {
       while (walk.step()) small.push({ bucket, key: walk.cursor.keyCopy(), value: walk.cursor.valueCopy() });
     }

@@ -17,7 +17,7 @@ import { CompactedCopy, Database, OperationPacker, readNode, TreeDifference } fr
 import { type Disk, DiskError, type DiskFile, parentOf } from "../disk/disk.ts";
 import { BUCKETS, type CommittedRoot } from "./backend-types.ts";
 
-/** Names of unfinished files begin so. Those of an earlier run are removed. */
+/** The prefix of the names of unfinished files. Those of an earlier run are removed. */
 const PREFIX = "db.tmp.";
 /** Default for how much one slice copies or reads. */
 const SLICE_BYTES = 512 * 1024;

@@ -13,7 +13,7 @@ import type { Tree } from "../bbolt/index.ts";
 import type { FetchIds, PageFetch, PageNode } from "./backend-types.ts";
 import type { PageCache } from "./page-cache.ts";
 
-/** If a step misses more pages, its repetition will miss the rest. */
+/** The most pages in one fetch. A step that misses more requests the rest when it is repeated. */
 const FETCH_PAGES_MAX = 4096;
 
 interface Fetch {

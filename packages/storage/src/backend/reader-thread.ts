@@ -63,7 +63,7 @@ export class ReaderThread {
   /** Number of fetches so far. Background work gives way while it rises. */
   fetches = 0;
   private worker: Worker | undefined;
-  /** The requests so far, while the first thread starts. */
+  /** The requests that were made while the first thread starts. */
   private unread: ReaderThreadRequest[] | undefined = [];
   private readonly path: string;
   /** Each file has its own page size, because a received database can have another one. */

@@ -140,7 +140,8 @@ export class ReaderWork {
   work(): boolean {
     const loads = this.workOnLoad();
     for (const [id, job] of this.hashes) {
-      if (!job.run()) continue;
+      const isHashed = job.run();
+      if (!isHashed) continue;
       this.hashes.delete(id);
       this.reply({ kind: "hashed", job: id, hash: job.hash }, []);
     }

@@ -57,8 +57,8 @@ export class BulkWriter {
   }
 
   /**
-   * The same for input that may be damaged. Returns false if the record does not follow the last
-   * one: the file is then useless.
+   * Works like `add`, for input that may be damaged. Returns false if the record does not follow
+   * the last one: the file is then useless.
    */
   append(bytes: Uint8Array, keyStart: number, keyEnd: number, valueEnd: number): boolean {
     assert(this.name !== undefined, "a record needs a bucket");

@@ -61,7 +61,10 @@ export function storedChecksum(node: Uint8Array): number {
   return readUint32(node, node.length - CHECKSUM_BYTES);
 }
 
-/** Meaningless in a file without checksums. */
+/**
+ * Returns the checksum that a node stores for a child. It has no meaning in a file without
+ * checksums.
+ */
 export function childChecksum(node: Uint8Array, index: number): number {
   return readUint32(node, node.length - (1 + elementCount(node) - index) * CHECKSUM_BYTES);
 }

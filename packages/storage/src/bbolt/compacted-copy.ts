@@ -58,7 +58,8 @@ export class CompactedCopy {
     const { records } = this;
     if (records.flags !== 0) throw new DatabaseError(`${this.from.path}: a bucket within a bucket`);
     const { node, keyStart, keyEnd, valueEnd } = records;
-    if (!this.writer.append(node, keyStart, keyEnd, valueEnd)) {
+    const isInOrder = this.writer.append(node, keyStart, keyEnd, valueEnd);
+    if (!isInOrder) {
       const id = pageId(node);
       const page = id === 0 ? "an inline bucket" : describePage(id, this.pageBytes);
       throw new DatabaseError(`${this.from.path}: ${page} is damaged: its keys are out of order`);

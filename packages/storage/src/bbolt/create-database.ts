@@ -19,7 +19,8 @@ export function createDatabase(
   const unfinished = `${path}.new.tmp`;
   const file = disk.open(unfinished, "open-or-create");
   try {
-    if (!file.tryLock("flock-exclusive")) return false;
+    const hasLock = file.tryLock("flock-exclusive");
+    if (!hasLock) return false;
     if (disk.exists(path)) {
       disk.remove(unfinished);
       return false;

@@ -74,7 +74,8 @@ export class Database {
   static open(disk: Disk, path: string, options: DatabaseOptions): Database | undefined {
     const file = disk.open(path, "write");
     try {
-      if (file.tryLock("flock-exclusive")) return new Database(file, options);
+      const hasLock = file.tryLock("flock-exclusive");
+      if (hasLock) return new Database(file, options);
     } catch (error) {
       file.close();
       throw error;
@@ -144,7 +145,8 @@ export class Database {
   findFreePages(bytes: number): boolean {
     return this.guarded(() => {
       if (this.walk === undefined) return true;
-      if (!this.walk.advance(bytes)) return false;
+      const isDone = this.walk.advance(bytes);
+      if (!isDone) return false;
       const walk = this.walk;
       this.walk = undefined;
       this.store.freeList.becomeReady((visit) => walk.forEachFree(visit));

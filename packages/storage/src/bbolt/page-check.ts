@@ -153,7 +153,10 @@ class PageCheck {
       this.problem(page, "the tree is deeper than any file can hold");
       return;
     }
-    for (let i = 0; i <= pageOverflow(node); i++) if (!this.reach(page, page + i)) return;
+    for (let i = 0; i <= pageOverflow(node); i++) {
+      const isFirstVisit = this.reach(page, page + i);
+      if (!isFirstVisit) return;
+    }
     if (isLeaf(node)) this.checkLeaf(page, node, bounds);
     else this.checkBranch(reference, node, bounds, depth);
   }
@@ -239,7 +242,8 @@ class PageCheck {
       const stored = readStoredFreeList(this.file, meta, page);
       for (let i = 0; i < stored.ownPages; i++) this.reach(page, page + i);
       for (const free of stored.pages) {
-        if (this.reach(free, free)) this.reachedPages--;
+        const isFirstVisit = this.reach(free, free);
+        if (isFirstVisit) this.reachedPages--;
       }
       this.checkAllReached("neither reached nor in the stored free list");
     } catch (error) {

@@ -239,7 +239,7 @@ function branchFault(node: Uint8Array, count: number, dataStart: number): string
 //
 //     value = root page u64 (0: inline) · sequence u64 · image of a leaf (only inline)
 
-/** Name and value back to back, like the bytes of an element. */
+/** Returns the bucket's name directly followed by its value, like the bytes of an element. */
 export function bucketHeader(
   name: Uint8Array,
   root: number,

@@ -104,7 +104,7 @@ export class PageStore implements Tree {
   /** Removes a node from the tree: returns it and frees its pages. */
   take(page: number, checksum: number): Uint8Array {
     const node = this.read(page);
-    // Otherwise the records of an outdated page would get a valid checksum.
+    // Without this check, the records of an outdated page would be rewritten with a valid checksum.
     if (hasChecksums(this)) mustHaveChecksum(node, checksum);
     const pages = 1 + pageOverflow(node);
     this.cache.drop(page);

@@ -30,14 +30,14 @@ export interface StoredFreeList {
 export function readStoredFreeList(file: DiskFile, meta: Meta, page: number): StoredFreeList {
   const fail = (fault: string) => damaged(file, page, meta.pageBytes, fault);
   const header = new Uint8Array(PAGE_HEADER_BYTES);
-  if (file.read(header, 0, header.length, page * meta.pageBytes) !== header.length)
-    throw fail("the file ends before it");
+  const headerBytes = file.read(header, 0, header.length, page * meta.pageBytes);
+  if (headerBytes !== header.length) throw fail("the file ends before it");
   if (pageId(header) !== page || pageFlags(header) !== FLAG_FREE_LIST) throw fail("it is no free list");
   const ownPages = 1 + pageOverflow(header);
   if (page + ownPages > meta.highWaterMark) throw fail("it reaches beyond the high-water mark");
   const bytes = new Uint8Array(ownPages * meta.pageBytes);
-  if (file.read(bytes, 0, bytes.length, page * meta.pageBytes) !== bytes.length)
-    throw fail("the file ends in it");
+  const listBytes = file.read(bytes, 0, bytes.length, page * meta.pageBytes);
+  if (listBytes !== bytes.length) throw fail("the file ends in it");
   const pages = decodeIds(bytes);
   if (pages === undefined) throw fail("its ids do not fit into it");
   checkIds(pages, page, ownPages, meta.highWaterMark, fail);

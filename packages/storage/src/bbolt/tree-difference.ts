@@ -53,7 +53,10 @@ export class TreeDifference {
   advance(packer: OperationPacker, bytesMax: number, stepsMax: number): boolean {
     for (let steps = 0; steps < stepsMax && packer.dataBytes < bytesMax; steps++) {
       if (!this.old.atEnd || !this.fresh.atEnd) this.step(packer);
-      else if (!this.nextBucket()) return true;
+      else {
+        const hasBucket = this.nextBucket();
+        if (!hasBucket) return true;
+      }
     }
     return false;
   }

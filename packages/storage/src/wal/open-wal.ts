@@ -30,7 +30,10 @@ export interface OpenedWal {
 }
 
 const TEMPORARY = /^[0-9]+\.tmp$/;
-/** Every start looks this far for bytes after the end. The rest of a segment takes too long. */
+/**
+ * Every start looks this far for bytes after the last record. Scanning the rest of the segment
+ * would take too long.
+ */
 const SCAN_BYTES = 1024 * 1024;
 
 /** Takes both steps of {@link LockedWal} at once. */
@@ -82,7 +85,8 @@ export class LockedWal {
       this.position = log.position;
       this.contents = reader.contents();
       this.tail = reader.tail();
-      // A segment gets its name only with a durable head, so the lack of one is such a trace too.
+      // A segment gets its name only when its head is durable. So a segment without a head shows
+      // lost records, as bytes after the end do.
       this.foundBytesAfterEnd = this.tail.end === 0;
     } catch (error) {
       this.close();

@@ -25,7 +25,8 @@ export function createSegment(disk: Disk, path: string, sizeBytes: number): Disk
 
 export function openLocked(disk: Disk, path: string): DiskFile {
   const file = disk.open(path, "write");
-  if (file.tryLock("ofd-write")) return file;
+  const hasLock = file.tryLock("ofd-write");
+  if (hasLock) return file;
   file.close();
   throw lockedError(path);
 }
@@ -39,7 +40,8 @@ export function reopen(disk: Disk, file: DiskFile, path: string): DiskFile {
 }
 
 function mustLock(file: DiskFile): void {
-  if (!file.tryLock("ofd-write")) throw lockedError(file.path);
+  const hasLock = file.tryLock("ofd-write");
+  if (!hasLock) throw lockedError(file.path);
 }
 
 function lockedError(path: string): WalError {

@@ -212,7 +212,7 @@ class SharedBuffers {
   ) {}
 
   take(sizeMin: number): Uint8Array {
-    // The largest one, because a batch that outgrows its buffer is copied.
+    // The largest free buffer is taken, because a batch that outgrows its buffer is copied.
     if ((this.free[0]?.length ?? 0) >= sizeMin) return this.free.shift()!;
     const memory = new SharedArrayBuffer(2 ** Math.ceil(Math.log2(sizeMin)));
     const buffer = new Uint8Array(memory);

@@ -20,7 +20,7 @@ import type { WalWorkerData, WalWorkerMessage } from "./wal-thread.ts";
 const IDLE_AFTER_MS = 20;
 /** At a start, idle work would compete with the first election for processor and disk. */
 const FIRST_IDLE_AFTER_MS = 1000;
-/** Fewer bytes use up too few of the zeros to be worth a wake-up. */
+/** Zeros are written again only after this many bytes. Fewer are not worth a wake-up. */
 const REFILL_AFTER_BYTES = 256 * 1024;
 const job: Job = { buffer: 0, length: 0, release: 0, close: false };
 
@@ -48,7 +48,8 @@ class LogJobs {
     for (let taken = 0; ; ) {
       const posted = channel.postedBeyond(taken);
       if (posted === 0) {
-        if (channel.waitForJob(taken, timeoutMs)) continue;
+        const hasJob = channel.waitForJob(taken, timeoutMs);
+        if (hasJob) continue;
         timeoutMs = wal.prepare(true) ? 0 : Number.POSITIVE_INFINITY;
         this.bytesSinceRefill = 0;
         continue;

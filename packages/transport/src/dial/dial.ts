@@ -28,9 +28,9 @@ interface TcpAddress {
 export type Address = TcpAddress | { readonly path: string };
 
 export interface DialOptions {
-  /** For each IP address. */
+  /** The time limit for connecting to each IP address. */
   readonly connectTimeoutMs: number;
-  /** For the TLS handshake, and for the proxy's response. */
+  /** The time limit for the TLS handshake, and for the proxy's response. */
   readonly handshakeTimeoutMs: number;
   /** Called for each handshake, since certificates can be renewed. Undefined: plain text. */
   readonly tls?: (() => ConnectionOptions) | undefined;

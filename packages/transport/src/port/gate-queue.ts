@@ -1,7 +1,7 @@
 /**
- * Shares a slice of each turn among the steps of anonymous connections. Ports take turns, and
- * within a port the addresses. Connections that have just begun go first, so that a crowd finishes
- * each handshake before it starts thousands more.
+ * Shares a slice of each turn among the steps of anonymous connections. Ports are served
+ * round-robin, and so are the addresses within a port. Connections that have just begun go first,
+ * so that in a burst each handshake finishes before thousands more start.
  *
  * Steps run only in the check phase. Node completes a TLS write at the beginning of the next one,
  * and would drop the alert for a client whose answer is processed before that.
@@ -14,14 +14,15 @@ import { ANONYMOUS_MS_PER_TURN } from "./limits.ts";
 const { setTimeout } = globalThis;
 
 /**
- * A step cannot be interrupted, so its excess is made up for by turns without steps. From this
- * excess on, which no honest handshake has, they also last long enough for others to be served.
+ * A step cannot be interrupted, so time beyond the budget is repaid by turns without steps. From
+ * this much excess on, which no honest handshake causes, those turns also wait for a timer, so that
+ * other clients are served.
  */
 const PAUSE_FROM_MS = 50;
-/** Steps without priority get at least one of this many. */
+/** Steps without priority get at least one slot in each round of this many. */
 const STEPS_PER_ROUND = 8;
 
-/** The time of all ports. */
+/** Shares the time for anonymous connections among all ports of a thread. */
 export class GateScheduler {
   readonly slice: TimeSlice;
   private readonly ports: SliceScheduler<GateQueue>;
@@ -75,7 +76,7 @@ export class GateQueue {
 
   add(host: string, step: () => void, hasPriority: boolean): void {
     const { first, others } = this;
-    // The priority orders the steps of a crowd, and must not put them before another address.
+    // An address with no waiting steps gets priority, so that a burst from another cannot delay it.
     const isAlone = first.lengthOf(host) + others.lengthOf(host) === 0;
     (hasPriority || isAlone ? first : others).push(host, step);
     this.scheduler.add(this);

@@ -1,6 +1,6 @@
 /**
  * Paces the input of a connection until its client has authenticated. The input is read in small
- * chunks, and each chunk waits for its turn in a `GateQueue`. The rest stays in the kernel. All
+ * chunks, and each chunk waits for its slot in a `GateQueue`. The rest stays in the kernel. All
  * protocols and all their stages are above the gate, so none needs a limit of its own.
  *
  * Node gives a socket's input to OpenSSL without passing through JavaScript. So the socket itself
@@ -27,7 +27,10 @@ import {
 } from "@etcd-ts/base";
 import type { GateQueue } from "./gate-queue.ts";
 
-/** Holds a flight of a handshake, and takes about a millisecond if it is full of requests. */
+/**
+ * A chunk holds one flight of a TLS handshake. If it is full of requests, it takes about a
+ * millisecond to handle.
+ */
 const CHUNK_BYTES = 4096;
 /** After its first step, a connection has priority for this many, which suffice for a login. */
 const PRIORITY_STEPS = 8;
@@ -165,7 +168,10 @@ export class InputGate implements Scheduler {
 
   // ---- steps ------------------------------------------------------------------------------------
 
-  /** Each chunk has waited already, but one chunk can resume the held input of many streams. */
+  /**
+   * Whether work must be added as a step. Each chunk has waited already, but one chunk can resume
+   * the held input of many streams.
+   */
   mustWait(): boolean {
     return this.options.queue.isSpent;
   }

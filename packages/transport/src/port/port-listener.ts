@@ -49,12 +49,15 @@ export interface PortOptions extends Omit<GateOptions, "queue"> {
   readonly plain: PortHandlers | undefined;
   readonly tls: (PortHandlers & { readonly handshakes: TlsHandshakes }) | undefined;
   readonly count: ConnectionCount;
-  /** The limit of this port on that count. */
+  /** The port pauses when `count` reaches this limit. */
   readonly connectionsMax: number;
 }
 
 const TLS_HANDSHAKE_RECORD = 0x16;
-/** Fewer anonymous connections are not evicted, or none could take the last descriptors. */
+/**
+ * This many anonymous connections are spared when a port is full. Otherwise every new connection
+ * would be evicted, and none could use the last descriptors.
+ */
 const ANONYMOUS_SPARED = 16;
 
 export class PortListener implements CountedPort {

@@ -6,12 +6,20 @@
  * two only close the connection.
  */
 
+import { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { type PeerCertificate, TLSSocket } from "node:tls";
 import { HERE, hostOf, type LogFields, type Logger, remoteAddressOf, systemReason } from "@etcd-ts/base";
 import { Alert, alertSender } from "./alert.ts";
-import { checkClientChain } from "./client-chain.ts";
-import { EXPIRED, NO_CERTIFICATE, NOT_TLS, tlsErrorText, UNKNOWN_AUTHORITY } from "./error-text.ts";
+import { isIssuedByAnchor, SELF_SIGNED, verifyErrorOf } from "./direct-issuer.ts";
+import {
+  EXPIRED,
+  NO_CERTIFICATE,
+  NOT_TLS,
+  tlsErrorText,
+  UNKNOWN_AUTHORITY,
+  UNVERIFIED,
+} from "./error-text.ts";
 import type { ServerContext, ServerIdentity } from "./identity.ts";
 import { alternativeNames, checkAllowedNames } from "./names.ts";
 import { checkPeerAddress, SYSTEM_NAMES } from "./peer-address.ts";
@@ -147,6 +155,24 @@ export class TlsAcceptor {
     recent.add(key);
     return false;
   }
+}
+
+/**
+ * Returns upstream's error text, or undefined if the chain of `leaf` (DER) is trusted. OpenSSL
+ * verifies it, with the exceptions in `direct-issuer.ts`. Its result is read directly, since only
+ * `tls.Server` copies OpenSSL's result to `socket.authorized`, and that class ignores
+ * `allowPartialTrustChain`. On a runtime without `ssl.verifyError` this throws.
+ */
+function checkClientChain(
+  socket: TLSSocket,
+  leaf: Buffer,
+  anchors: readonly X509Certificate[],
+): string | undefined {
+  const error = verifyErrorOf(socket);
+  if (error === undefined) return undefined;
+  const mayBeValid = error.code === "INVALID_PURPOSE" || error.code === SELF_SIGNED;
+  if (mayBeValid && isIssuedByAnchor(new X509Certificate(leaf), anchors, "client")) return undefined;
+  return tlsErrorText(error) ?? `${UNVERIFIED} x509: ${error.message}`;
 }
 
 function alertFor(error: string): Alert {

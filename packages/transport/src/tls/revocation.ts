@@ -41,7 +41,8 @@ export class RevocationFile {
       const issuer: DetailedPeerCertificate | undefined = link.issuerCertificate;
       if (issuer === link && isAnchored) return undefined;
       const { serial, subject } = serialAndSubjectOf(link.raw);
-      // Many CAs count from the same number, so an entry of a CA's own list may equal its serial.
+      // Many CAs number their certificates from the same start, so an entry in a trusted CA's own
+      // list may equal the CA's serial without revoking it.
       const isTrustedCa = link !== leaf && anchors.some((anchor) => anchor.raw.equals(link.raw));
       const revoked = this.checkSerial(serial.toString("hex"), isTrustedCa ? subject : undefined);
       if (revoked !== undefined) return revoked;
