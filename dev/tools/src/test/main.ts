@@ -10,7 +10,7 @@
  *     --all                  also the costly tests
  *     --sample, --rest       only the end-to-end tests of `.ci/run`; only the others
  *     --long                 like --all, with all seeds, crash images and planted bugs
- *     --jobs N               concurrent processes (default: the number of cores, at most 8)
+ *     --jobs N               concurrent processes (default: one more than the cores, at most 8)
  *     --timeout SECONDS      kill a file that reports nothing for this long (default: 600)
  *     --allow-skips PATTERN  fail on every skip whose reason does not match
  *
@@ -50,7 +50,7 @@ const { values, positionals: words } = readFlags({
     sample: { type: "boolean" },
     rest: { type: "boolean" },
     long: { type: "boolean" },
-    jobs: { type: "string", default: String(Math.min(availableParallelism(), 8)) },
+    jobs: { type: "string", default: String(Math.min(availableParallelism() + 1, 8)) },
     timeout: { type: "string", default: "600" },
     "allow-skips": { type: "string", default: "" },
   },
