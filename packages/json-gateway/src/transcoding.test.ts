@@ -191,5 +191,3 @@ test("any body gets a response and causes no exception", () => {
     }),
   );
 });
-
-test("streamed JSON is HTML-escaped", () => {});

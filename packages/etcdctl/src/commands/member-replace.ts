@@ -115,8 +115,11 @@ class Replacer {
       await this.retry(() => this.list(), FIRST_SURVEY_ATTEMPTS),
     );
     const { oldId, name } = this.replacement;
-    const first = await this.retry(() => this.survey(), FIRST_SURVEY_ATTEMPTS);
-    this.checkDisconnected(first);
+    const first = await this.retry(async () => {
+      const found = await this.survey();
+      this.checkDisconnected(found);
+      return found;
+    }, FIRST_SURVEY_ATTEMPTS);
     this.say(planText(this.replacement, first.members));
     this.hasPlan = true;
     const isDryRun = this.session.flags["dry-run"];
@@ -139,10 +142,10 @@ class Replacer {
   private checkDisconnected({ members, leader }: Survey): void {
     const old = members.find(({ id }) => id === this.replacement.oldId);
     if (old === undefined || old.isHealthy) return;
+    // One survey cannot tell a pause from a hang, and `--dead` cannot be undone.
     if (old.condition === "stalled")
-      throw new CommandError(
-        EXIT_ERROR,
-        `${label(old)} is running, but applies no entries; stop it and use --dead`,
+      throw new NotReady(
+        `${label(old)} is running, but applies no entries; if that lasts, stop it and use --dead`,
       );
     const remote = { Remote: old.id.toString(16) };
     const connected = members.filter(
