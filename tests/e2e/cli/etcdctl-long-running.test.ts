@@ -169,6 +169,16 @@ describe("etcdctl", { concurrency: 2 }, () => {
     }
   });
 
+  test("lock stops its command after an outage, although the command has filled the log's pipe", async (t) => {
+    const { member, url } = await setUp(t);
+    const script = 'trap "echo stopped; exit" TERM; head -c 9000000 /dev/zero >&2 & echo running; wait';
+    const { child, output, reaches } = start(t, url, "lock", "--ttl=3", "name", "--", "sh", "-c", script);
+    child.stderr.pause();
+    await reaches(() => output.stdout !== "");
+    await member.end();
+    await until(() => output.stdout.includes("stopped"));
+  });
+
   test("lock reports the outage that has ended its session", async (t) => {
     const { member, url } = await setUp(t);
     const { child, output, reaches } = start(t, url, "lock", "--ttl=3", "name");

@@ -219,7 +219,8 @@ test("a watch that cannot detect a restore relies on progress only after a compa
   await once(a, "watch");
   a.lastWatch!.send(encodeWatchResponse(createWatchResponse({ header: { ...header, revision: 50 } })));
   await progress;
-  responses.next().catch(noop);
+  a.revision = 50;
+  const next = responses.next();
   a.lastWatch!.fail(ERRORS.noLeader.code, ERRORS.noLeader.message);
   await once(a, "watch");
   a.lastWatch!.send(
@@ -227,4 +228,19 @@ test("a watch that cannot detect a restore relies on progress only after a compa
   );
   await once(a, "watch");
   assert.deepEqual(a.starts, [0, 11, 51]);
+  const restarted = once(a, "watch");
+  a.lastWatch!.send(encodeWatchResponse(createWatchResponse({ header: { ...header, revision: 70 } })));
+  await next;
+  const last = responses.next();
+  a.lastWatch!.fail(ERRORS.noLeader.code, ERRORS.noLeader.message);
+  await restarted;
+  a.revision = 60;
+  a.lastWatch!.send(
+    encodeWatchResponse(createWatchResponse({ canceled: true, compactRevision: 55, header })),
+  );
+  assert.equal(
+    (await last).value?.compactRevision,
+    55,
+    "the cluster is behind the progress, so it was restored",
+  );
 });

@@ -165,7 +165,11 @@ export class ResumableWatch {
           const response = stream.read();
           if (response === undefined) break;
           if (response.compactRevision > 0 && this.fallbackRevision > startRevision) {
-            this.afterLastEvent = this.nextRevision = this.fallbackRevision;
+            const current = await this.readRevision(CREATE_TIMEOUT_MS, signal);
+            // A cluster that is behind that position has been restored.
+            if (current < this.fallbackRevision - 1) return yield response;
+            this.afterLastEvent = this.fallbackRevision;
+            this.nextRevision = this.fallbackRevision;
             break;
           }
           if (response.canceled) {

@@ -22,6 +22,7 @@ import { field, headerFields, hexId, idField } from "../output/fields.ts";
 import { type Json, jsonText } from "../output/go-json.ts";
 import { headerOutput, type Printable, render } from "../output/printable.ts";
 import { quoted, type Text, textBytes } from "../output/text.ts";
+import { withBackgroundLog } from "../session/client-log.ts";
 import { action, EXIT_BAD_CONNECTION, type Session } from "../session/session.ts";
 import { badArguments, leaseId } from "./arguments.ts";
 
@@ -174,25 +175,29 @@ const keepAliveCommand = command({
     const id = leaseId(args[0]!);
     const client = await session.client();
     if (session.flags.once) return keepAliveOnce(session, client, id);
-    const dialMs = session.flags["dial-timeout"] / MILLISECOND;
-    let renewal = await renewBefore(nowMs() + (dialMs > 0 ? dialMs + 1000 : FIRST_RENEWAL_MS), client, id);
-    let printing: Promise<void> | undefined;
-    while (renewal.ttl > 0) {
-      const ttlMs = renewal.ttl * 1000;
-      const deadlineMs = nowMs() + ttlMs;
-      // Renewals go on, unreported, while nobody reads the output.
-      printing ??= writeInBackground(
-        textBytes([render(renewalOutput(session, renewal), session.format)]),
-      ).then(() => {
-        printing = undefined;
-      });
-      await sleep(ttlMs / 3);
-      renewal = await renewBefore(deadlineMs, client, id);
-    }
-    await printing;
+    await withBackgroundLog(() => keepAliveUntilEnded(session, client, id));
     if (session.format === "simple") process.stdout.write(`lease ${hexId(id)} expired or revoked.\n`);
   }),
 });
+
+async function keepAliveUntilEnded(session: Session, client: Client, id: bigint): Promise<void> {
+  const dialMs = session.flags["dial-timeout"] / MILLISECOND;
+  let renewal = await renewBefore(nowMs() + (dialMs > 0 ? dialMs + 1000 : FIRST_RENEWAL_MS), client, id);
+  let printing: Promise<void> | undefined;
+  while (renewal.ttl > 0) {
+    const ttlMs = renewal.ttl * 1000;
+    const deadlineMs = nowMs() + ttlMs;
+    // Renewals go on, unreported, while nobody reads the output.
+    printing ??= writeInBackground(textBytes([render(renewalOutput(session, renewal), session.format)])).then(
+      () => {
+        printing = undefined;
+      },
+    );
+    await sleep(ttlMs / 3);
+    renewal = await renewBefore(deadlineMs, client, id);
+  }
+  await printing;
+}
 
 /**
  * Tries at least once. At the deadline, the state of the lease is unknown: another client may renew

@@ -1,6 +1,6 @@
 /**
  * A child process and its descendants. A shell that gets a signal dies without passing it on, and
- * its orphaned workers are then recognized by a variable that they have inherited. A process group
+ * its orphaned workers are then recognized by the `ETCD_LOCK_KEY` that they have inherited. A process group
  * would be simpler, but would take the command away from the terminal. Without `/proc`, the tree is
  * only the child.
  */
@@ -22,30 +22,31 @@ export class ProcessTree {
   /** The start time of each descendant that was alive at the last scan, by process ID. */
   private descendants = new Map<number, string>();
 
-  /** `marker` is an entry `NAME=VALUE` that only the environment of this child has. */
+  /** The child's lock key, and those of nested locks, which replace the variable. */
+  private readonly lockKeys = new Set<string | undefined>();
+
   constructor(
     private readonly child: ChildProcess,
-    private readonly marker: string,
-  ) {}
+    lockKey: string | undefined,
+  ) {
+    this.lockKeys.add(lockKey);
+  }
 
   /** Adds orphans and the children of all known processes, and forgets those that have ended. */
   scan(): void {
     const processes = runningProcesses();
     const known = [...this.descendants].filter(([pid, time]) => processes.get(pid)?.startTime === time);
     this.descendants = new Map(known);
+    this.addChildren(processes);
+    for (const pid of this.descendants.keys()) this.lockKeys.add(lockKeyOf(pid));
     // A daemon has left the session on purpose.
     const ownSession = processes.get(process.pid)?.session;
-    for (const [pid, { session, startTime }] of processes)
-      if (session === ownSession && pid !== this.child.pid && this.hasMarker(pid))
+    for (const [pid, { session, startTime }] of processes) {
+      const key = session === ownSession && pid !== this.child.pid ? lockKeyOf(pid) : undefined;
+      if (key !== undefined && key !== process.env.ETCD_LOCK_KEY && this.lockKeys.has(key))
         this.descendants.set(pid, startTime);
-    const parents = new Set(this.descendants.keys());
-    if (this.child.exitCode === null && this.child.signalCode === null) parents.add(this.child.pid!);
-    for (const ancestor of parents)
-      for (const [pid, { parent, startTime }] of processes) {
-        if (parent !== ancestor) continue;
-        parents.add(pid);
-        this.descendants.set(pid, startTime);
-      }
+    }
+    this.addChildren(processes);
   }
 
   kill(signal: NodeJS.Signals): void {
@@ -67,10 +68,21 @@ export class ProcessTree {
     }
   }
 
-  private hasMarker(pid: number): boolean {
-    const environment = orUndefined(() => readFileSync(`/proc/${pid}/environ`, "utf8"));
-    return environment?.split("\0").includes(this.marker) === true;
+  private addChildren(processes: ReadonlyMap<number, ProcessStatus>): void {
+    const parents = new Set(this.descendants.keys());
+    if (this.child.exitCode === null && this.child.signalCode === null) parents.add(this.child.pid!);
+    for (const ancestor of parents)
+      for (const [pid, { parent, startTime }] of processes) {
+        if (parent !== ancestor) continue;
+        parents.add(pid);
+        this.descendants.set(pid, startTime);
+      }
   }
+}
+
+function lockKeyOf(pid: number): string | undefined {
+  const environment = orUndefined(() => readFileSync(`/proc/${pid}/environ`, "utf8"));
+  return /(?:^|\0)ETCD_LOCK_KEY=([^\0]*)/.exec(environment ?? "")?.[1];
 }
 
 function runningProcesses(): Map<number, ProcessStatus> {

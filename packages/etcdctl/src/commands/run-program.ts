@@ -63,7 +63,7 @@ export async function runUserProgram(
     // Node emits a few errors and throws the others, such as that for too large an environment.
     return startFailure(words[0]!, path, error as Error);
   }
-  tree = new ProcessTree(child, `ETCD_LOCK_KEY=${variables.ETCD_LOCK_KEY}`);
+  tree = new ProcessTree(child, variables.ETCD_LOCK_KEY);
   const terminate = () => {
     tree.kill("SIGTERM");
     setTimeout(() => tree.kill("SIGKILL"), KILL_DELAY_MS).unref();

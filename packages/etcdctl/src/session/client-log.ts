@@ -4,6 +4,25 @@ import type { LogFields, LogLevel } from "@etcd-ts/base";
 import type { ConnectionChange, FailedAttempt } from "@etcd-ts/client";
 import { isPersonReading, jsonLine, plainLine } from "@etcd-ts/logging";
 import { Code } from "@etcd-ts/proto";
+import { writeInBackground } from "../output/background-write.ts";
+
+/** Further lines are dropped while nobody reads the log. */
+const PENDING_LINES_MAX = 1000;
+
+/** The lines that are being written, if the log must not block. */
+let pendingLines: Set<Promise<void>> | undefined;
+
+/** For work that renews a lease, which would expire while a line waits for a full pipe. */
+export async function withBackgroundLog(work: () => Promise<void>): Promise<void> {
+  const lines = new Set<Promise<void>>();
+  pendingLines = lines;
+  try {
+    await work();
+  } finally {
+    await Promise.all(lines);
+    pendingLines = undefined;
+  }
+}
 
 export function logLine(
   caller: string,
@@ -14,14 +33,24 @@ export function logLine(
 ): void {
   if (isPersonReading()) {
     const line = { level, message, fields: { ...fields, stacktrace: undefined } };
-    if (level !== "info") process.stderr.write(plainLine(line));
+    if (level !== "info") writeLine(plainLine(line));
     return;
   }
   const now = new Date();
   const zone = -now.getTimezoneOffset();
   const local = new Date(now.getTime() + zone * 60_000).toISOString().slice(0, -1);
   const time = `${local}000${zone === 0 ? "Z" : offsetText(zone)}`;
-  process.stderr.write(jsonLine({ level, time, logger, caller, message, fields }));
+  writeLine(jsonLine({ level, time, logger, caller, message, fields }));
+}
+
+function writeLine(line: string): void {
+  const lines = pendingLines;
+  if (lines === undefined) process.stderr.write(line);
+  else if (lines.size < PENDING_LINES_MAX) {
+    const written = writeInBackground(Buffer.from(line), true, "stderr");
+    lines.add(written);
+    void written.then(() => lines.delete(written));
+  }
 }
 
 function offsetText(minutes: number): string {
@@ -85,5 +114,5 @@ export class ConnectionAdvice {
 }
 
 function say(message: string): void {
-  process.stderr.write(plainLine({ level: "info", message, fields: undefined }));
+  writeLine(plainLine({ level: "info", message, fields: undefined }));
 }

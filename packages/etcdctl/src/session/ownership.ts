@@ -8,7 +8,7 @@ import { errorMessage, HERE } from "@etcd-ts/base";
 import { type Client, errorText, keepGranted, nowMs, WaitQueue } from "@etcd-ts/client";
 import { CommandError, EXIT_ERROR } from "@etcd-ts/command-line";
 import { KVService, LeaseService, type RangeResponse } from "@etcd-ts/proto";
-import { logLine } from "./client-log.ts";
+import { logLine, withBackgroundLog } from "./client-log.ts";
 
 interface Claim {
   readonly name: Uint8Array;
@@ -18,16 +18,22 @@ interface Claim {
   readonly expiredText: string;
 }
 
+type Use = (own: RangeResponse, ended: () => Promise<void>, lost: AbortSignal) => Promise<void>;
+
 const RELEASE_TIMEOUT_MS = 5000;
 
 /**
  * Calls `use` as the owner, and rejects if the lease or the key was lost before `use` returned.
  * `ended` resolves on SIGINT or SIGTERM, and rejects on a loss, which also aborts `lost`.
  */
-export async function whileOwning(
+export function whileOwning(client: Client, claim: Claim, use: Use): Promise<void> {
+  return withBackgroundLog(() => acquireAndUse(client, claim, use));
+}
+
+async function acquireAndUse(
   client: Client,
   { name, value, ttlSeconds, expiredText }: Claim,
-  use: (own: RangeResponse, ended: () => Promise<void>, lost: AbortSignal) => Promise<void>,
+  use: Use,
 ): Promise<void> {
   const sentMs = nowMs();
   const lease = await client
@@ -54,8 +60,8 @@ export async function whileOwning(
       isDeleted = true;
       lease.stop();
     };
-    // If this fails, the next renewal still notices a revocation.
-    queue.waitForLoss(ticket, lease.signal).then(onDeleted, () => undefined);
+    // A permission that was withdrawn can return, so this ends only with the lease.
+    queue.waitForLoss(ticket, lease.signal, Number.POSITIVE_INFINITY).then(onDeleted, () => undefined);
     await use(own, () => Promise.race([came, lost]), lease.signal).finally(async () => {
       if (isDeleted && (await isAlive(client, lease.id)))
         throw new CommandError(EXIT_ERROR, `the key ${Buffer.from(ticket.key)} was deleted`);
