@@ -244,3 +244,15 @@ test("a watch that cannot detect a restore relies on progress only after a compa
     "the cluster is behind the progress, so it was restored",
   );
 });
+
+test("a watch requires a leader, unless it is told to stay without one", async (t) => {
+  const { a, client } = setUp(t);
+  client.pool.replace(["a"]);
+  const stream = t.mock.method(client, "stream");
+  for (const staysWithoutLeader of [false, true]) {
+    new ResumableWatch(client, { key }, { staysWithoutLeader }).responses().next().catch(noop);
+    await once(a, "watch");
+  }
+  const required = stream.mock.calls.map((call) => call.arguments[1]?.metadata?.hasleader);
+  assert.deepEqual(required, ["true", undefined]);
+});

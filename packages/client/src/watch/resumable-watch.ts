@@ -56,6 +56,8 @@ export interface ResumableWatchOptions {
    * For an owner that cannot recover from a gap by reading again.
    */
   readonly avoidsGaps?: boolean | undefined;
+  /** Keeps the stream at a member without a leader too, until the client leaves that member. */
+  readonly staysWithoutLeader?: boolean | undefined;
   /** Requests progress when the cluster is ahead, so that no compaction overtakes the watch. */
   readonly requestsProgress?: boolean | undefined;
   /** The header of an earlier read. If set, a rollback behind it throws a {@link WatchGapError}. */
@@ -147,7 +149,8 @@ export class ResumableWatch {
           });
       };
       const onMove = this.options.avoidsGaps ? moveUnlessCompacted : undefined;
-      const stream = client.stream(WatchService.methods.watch, { metadata: METADATA, signal, onMove });
+      const metadata = this.options.staysWithoutLeader ? undefined : METADATA;
+      const stream = client.stream(WatchService.methods.watch, { metadata, signal, onMove });
       this.stream = stream;
       this.unanswered = undefined;
       const monitoring = childController(signal, client.closed);

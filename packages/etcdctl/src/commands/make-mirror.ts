@@ -147,7 +147,12 @@ class Mirror {
       ? await this.copyBase().finally(() => this.progress.end())
       : this.startRevision - 1;
     const range = keyRange([this.prefix], { prefix: true, fromKey: false });
-    const watching = new BufferedWatch(this.source, { ...range, startRevision: copiedAt + 1 });
+    // Like upstream's, the stream outlasts a loss of quorum, and so a compaction just after it.
+    const watching = new BufferedWatch(
+      this.source,
+      { ...range, startRevision: copiedAt + 1 },
+      { staysWithoutLeader: true },
+    );
     await watching.forEach(async ({ events, canceled, compactRevision, cancelReason }) => {
       if (canceled) throw new Error(compactRevision > 0 ? ERRORS.compacted.message : cancelReason);
       await this.apply(events);

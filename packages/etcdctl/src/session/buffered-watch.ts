@@ -16,8 +16,8 @@ export class BufferedWatch {
   /** The user's progress requests that have had no response. */
   private progressRequests = 0;
 
-  constructor(client: Client, request: Partial<WatchCreateRequest>) {
-    const options = { requestsProgress: true, avoidsGaps: true };
+  constructor(client: Client, request: Partial<WatchCreateRequest>, { staysWithoutLeader = false } = {}) {
+    const options = { requestsProgress: true, avoidsGaps: true, staysWithoutLeader };
     this.watch = new ResumableWatch(client, request, options);
   }
 
