@@ -93,7 +93,7 @@ function start(contender: string): Promise<Costs> {
   return withServer(contender, [], async (server) => {
     await generate(server, { call: "fill", keys: 8000, valueBytes: VALUE_BYTES, connections: 2, streams: 2 });
     const seconds = [];
-    for (let turn = 0; turn < 5; turn++) {
+    for (let round = 0; round < 5; round++) {
       await server.member.stop("SIGKILL");
       await server.start();
       seconds.push(server.cpuSeconds());

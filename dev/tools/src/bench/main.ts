@@ -1,6 +1,6 @@
 /**
- * `npm run bench`: compares this server with upstream on this machine. The two take turns in
- * each row, so that other work on the machine affects both. The median of the turns counts. Prints
+ * `npm run bench`: compares this server with upstream on this machine. The two alternate in
+ * each row, so that other work on the machine affects both. The median of the rounds counts. Prints
  * the table and writes docs/bench/results.json.
  *
  *     npm run bench -- [--rows put-hot,get-hot] [--seconds 5] [--alternations 5] [--keys 1000000]
@@ -114,7 +114,7 @@ function check() {
 
 /**
  * Starts both servers, fills them with the same keys, and runs the rows of this store on them in
- * turns.
+ * rounds.
  */
 async function measureStore(store: Row["store"], rows: Row[]) {
   const tls = store === "tls" ? await certificate() : undefined;
@@ -166,7 +166,7 @@ async function measureRow(row: Row, clusters: Cluster[], context: Context) {
   if (row.id.includes("tool-")) {
     for (const server of servers) await row.load(server, { ...context, total: context.total / 5 });
   }
-  for (let turn = 0; turn < Math.min(row.alternations ?? Infinity, settings.alternations); turn++) {
+  for (let round = 0; round < Math.min(row.alternations ?? Infinity, settings.alternations); round++) {
     for (const [i, server] of servers.entries()) {
       const measured = row.cpuOf ? clusters[i]![row.cpuOf] : clusters[i]!;
       const before = measured.cpuSeconds();

@@ -2,7 +2,7 @@
  * The table of measurements: the store of each row, and how its load is made. `target` is the
  * required ratio of the rates (second over first). `cpuTarget` is the required ratio of the
  * server's CPU per request (first over second), for rows in which the load generator limits the
- * rate. `alternations` limits the number of turns. `cpuOf` names the server whose CPU
+ * rate. `alternations` limits the number of rounds. `cpuOf` names the server whose CPU
  * counts, if it is not that of all.
  */
 

@@ -19,15 +19,15 @@ export const SCENARIOS: Record<string, Scenario> = {
   "backup-encrypted": backupTo("encrypted"),
 };
 
-/** The contenders take turns, each time with a new server. Returns a Markdown table of medians. */
+/** The contenders alternate, each time with a new server. Returns a Markdown table of medians. */
 export async function measureScenario(
   name: string,
   contenders: string[],
-  turns: number,
+  rounds: number,
   sizes: Pick<Setup, "keys" | "seconds">,
 ) {
   const runs = contenders.map((): Figures[] => []);
-  for (let turn = 0; turn < turns; turn++) {
+  for (let round = 0; round < rounds; round++) {
     for (const [i, contender] of contenders.entries()) {
       log(`measuring ${name} on ${contender}`);
       const env = {};
