@@ -63,12 +63,8 @@ export class Revoker {
       () => undefined,
       (error: unknown) => {
         if (!(error instanceof RequestError)) return undefined;
-        const isAbandoned = !(
-          isError(error, "leaseNotFound") ||
-          client.closed.aborted ||
-          this.mustRepeat(error)
-        );
-        if (isAbandoned)
+        const isOver = isError(error, "leaseNotFound") || client.closed.aborted;
+        if (!isOver && !isRecoverable(client, error))
           client.report(
             new Error(`lease ${formatLeaseId(id)} is left to expire: ${error.message}`, { cause: error }),
           );

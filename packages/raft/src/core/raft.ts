@@ -642,7 +642,7 @@ export class Raft {
   }
 
   /**
-   * Forwards a copy to the leader and keeps the original sender. `message` itself belongs to the
+   * Forwards a copy to the leader and keeps its `from` field. `message` itself belongs to the
    * caller.
    */
   private forward(message: Message): void {
