@@ -12,6 +12,8 @@
  *       Crashes a single member under load, again and again.
  *   failovers [--runs N] [--bug NAME]
  *       Runs short scenes of an early election.
+ *   leader-changes [--runs N] [--bug NAME]
+ *       Changes the leader under calls that are not retried, and checks why any of them fails.
  *   recoveries [--runs N] [--bug NAME]
  *       Runs repair, upload and restore under pairs of faults.
  *   crash-images [--minutes M] [--load NAME] [--stride N] [--part I/N] [--subsets N]
@@ -31,6 +33,7 @@ import { FaultCounts } from "./cluster/fault-counts.ts";
 import { reportOf } from "./cluster/report.ts";
 import { runCluster } from "./cluster/run-cluster.ts";
 import { runFailover } from "./cluster/run-failover.ts";
+import { runLeaderChanges } from "./cluster/run-leader-changes.ts";
 import { SeedSearch } from "./cluster/seed-search.ts";
 import { searchImages } from "./crash-images/image-search.ts";
 import { LOADS } from "./crash-images/loads.ts";
@@ -46,6 +49,7 @@ const FLAGS_BY_COMMAND: Readonly<Record<string, readonly string[]>> = {
   search: ["seed", "minutes", "damage"],
   crashes: ["seed", "runs", "crashes", "clients", "bug"],
   failovers: ["seed", "runs", "bug"],
+  "leader-changes": ["seed", "runs", "bug"],
   recoveries: ["seed", "runs", "bug"],
   "crash-images": ["seed", "minutes", "load", "stride", "part", "subsets", "recoveries", "bug"],
   damage: ["seed", "runs", "database"],
@@ -86,6 +90,9 @@ switch (command) {
     break;
   case "failovers":
     await runFailovers();
+    break;
+  case "leader-changes":
+    await runChangesOfLeader();
     break;
   case "recoveries":
     await runRecoveries();
@@ -138,6 +145,16 @@ function runFailovers(): Promise<void> {
     const { kind, faults } = runFailover(seed, bug);
     reached.add(kind);
     for (const fault of faults) console.log(`seed ${seed} (${kind}): FAULT ${fault}`);
+    return faults;
+  });
+}
+
+function runChangesOfLeader(): Promise<void> {
+  const bug = oneOf("bug", values.bug, [...PLANTED_BUGS, ...CLUSTER_BUGS]);
+  return runSeeds((seed, reached) => {
+    const { faults, counts } = runLeaderChanges(seed, bug);
+    reached.addAll(counts);
+    for (const fault of new Set(faults)) console.log(`seed ${seed}: FAULT ${fault}`);
     return faults;
   });
 }

@@ -95,6 +95,16 @@ export type ClusterBug =
   | "lease-extended-once"
   /** A renewal at a new leader drops that extension. */
   | "lease-extension-dropped"
+  /** A write is proposed again as soon as its member knows of a later term. */
+  | "retried-early"
+  /** A write is proposed again although a snapshot may contain it. */
+  | "retried-after-snapshot"
+  /** A lost write is queued behind those that arrived after it. */
+  | "retried-last"
+  /** A lost write fails. */
+  | "never-retried"
+  /** A former leader forwards proposals of its term to its successor. */
+  | "proposal-term-ignored"
   /** A watch that starts at a future revision gets the newest event again. */
   | "future-watch-too-early"
   /** A client that waits for a lock does not see who joined the line before it. */
@@ -113,6 +123,11 @@ export const CLUSTER_BUGS: readonly ClusterBug[] = [
   "read-without-barrier",
   "lease-extended-once",
   "lease-extension-dropped",
+  "retried-early",
+  "retried-after-snapshot",
+  "retried-last",
+  "never-retried",
+  "proposal-term-ignored",
   "future-watch-too-early",
   "line-ignored",
   "permissions-ignored",

@@ -2,7 +2,8 @@
  * Checks of leaders: election safety, and the proposals that only a leader may make.
  *
  * There is at most one leader in each term. The checker knows the leaders from their messages,
- * because only a leader sends entries, heartbeats and snapshots.
+ * because only a leader sends entries, heartbeats and snapshots. A proposal with a term goes only
+ * to that term's leader, because any other upstream member could panic.
  */
 
 import { type Message, MessageType } from "@etcd-ts/proto";
@@ -15,7 +16,9 @@ export class LeaderCheck {
     return this.leaders.size;
   }
 
-  onSent({ type, term, from }: Message): void {
+  onSent({ type, term, from, to }: Message): void {
+    if (type === MessageType.Prop && term !== 0 && this.leaders.get(term) !== to)
+      this.faults.push(`a proposal of term ${term} went to ${to}, which is not the leader of that term`);
     if (type !== MessageType.App && type !== MessageType.Heartbeat && type !== MessageType.Snap) return;
     const leader = this.leaders.get(term);
     if (leader === undefined) this.leaders.set(term, from);

@@ -3,8 +3,8 @@
  * others.
  */
 
-import { Entry, type HardState, type Message, MessageType } from "@etcd-ts/proto";
-import type { Member } from "@etcd-ts/server";
+import { Entry, ERRORS, type HardState, type Message, MessageType } from "@etcd-ts/proto";
+import type { Member, Proposal } from "@etcd-ts/server";
 import type { PlantedBug } from "../planted-bugs.ts";
 
 const SKIPPED_EVERY = 40;
@@ -13,6 +13,10 @@ const SKIPPED_EVERY = 40;
 interface DriverParts {
   readonly node: { readonly raft: RaftParts };
   readonly appends: { loggedState: HardState; onHardStateLogged(state: HardState): void };
+}
+
+interface WriteParts {
+  readonly queue: { add(proposal: Proposal): void; putBack(proposals: readonly Proposal[]): void };
 }
 
 interface RaftParts {
@@ -67,6 +71,26 @@ export function plantInClusterMember(bug: PlantedBug | undefined, name: string, 
       lessor.promote = (nowMs, extendMs) => promote.call(lessor, nowMs, extendMs / (isOnce ? 2 : 1), isOnce);
       return;
     }
+    case "retried-early":
+      Object.defineProperty(member.state, "appliedTerm", { get: () => raft.term });
+      return;
+    case "retried-after-snapshot":
+      member.writes.onSnapshotInstalled = () => {};
+      return;
+    case "retried-last":
+    case "never-retried": {
+      const { queue } = member.writes as unknown as WriteParts;
+      queue.putBack = (proposals) => {
+        for (const proposal of proposals) {
+          if (bug === "retried-last") queue.add(proposal);
+          else proposal.fail(ERRORS.timeoutDueToLeaderFail);
+        }
+      };
+      return;
+    }
+    case "proposal-term-ignored":
+      member.onForwarded = (entries) => member.writes.addForwarded(entries, 0);
+      return;
     case "future-watch-too-early": {
       const { watches } = member;
       const { create } = watches;

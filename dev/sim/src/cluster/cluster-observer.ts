@@ -3,6 +3,7 @@
 import type { Entry, Message } from "@etcd-ts/proto";
 import { HashKvRead, type Member } from "@etcd-ts/server";
 import { AcknowledgementCheck } from "../checkers/acknowledgements.ts";
+import { AttemptCheck } from "../checkers/attempts.ts";
 import { HashCheck } from "../checkers/hash-kv.ts";
 import { LeaderCheck, LeaderProposalCheck } from "../checkers/leaders.ts";
 import { CommitCheck, LogCheck } from "../checkers/log-matching.ts";
@@ -14,11 +15,13 @@ export class ClusterObserver {
   readonly hashes = new HashCheck();
   readonly proposals = new LeaderProposalCheck();
   readonly acknowledgements = new AcknowledgementCheck();
+  readonly attempts = new AttemptCheck();
   messages = 0;
 
   get faults(): readonly string[] {
-    const { leaders, logs, commits, hashes, proposals, acknowledgements } = this;
-    return [leaders, logs, commits, hashes, proposals, acknowledgements].flatMap(({ faults }) => faults);
+    const { leaders, logs, commits, hashes, proposals, acknowledgements, attempts } = this;
+    const checks = [leaders, logs, commits, hashes, proposals, acknowledgements, attempts];
+    return checks.flatMap(({ faults }) => faults);
   }
 
   onSent(message: Message): void {
@@ -30,10 +33,20 @@ export class ClusterObserver {
   }
 
   onBoot(name: string, member: Member): void {
-    const { onCommittedEntries } = member;
+    const { onCommittedEntries, propose, raft } = member;
     member.onCommittedEntries = (entries: readonly Entry[]) => {
       this.commits.onCommitted(name, entries);
+      this.attempts.onCommitted(entries);
       onCommittedEntries.call(member, entries);
+    };
+    member.propose = (proposal) => {
+      this.attempts.onArrived(member, proposal);
+      propose.call(member, proposal);
+    };
+    const { propose: proposeEntries } = raft;
+    raft.propose = (entries) => {
+      this.attempts.onProposed(name, raft.term, entries);
+      return proposeEntries.call(raft, entries);
     };
   }
 

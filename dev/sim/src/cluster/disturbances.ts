@@ -83,6 +83,20 @@ export class Disturbances {
     }
   }
 
+  /** Causes a fault that is likely to change the leader. */
+  disturbLeader(): void {
+    const { leader } = this.cluster;
+    const kinds = [
+      this.crash,
+      this.kill,
+      this.pause,
+      this.isolate,
+      this.rejectLeader,
+      this.transferLeadership,
+    ];
+    if (leader !== undefined) kinds[this.random.below(kinds.length)]!.call(this, leader);
+  }
+
   private disturb(): void {
     const { random, cluster } = this;
     // Leaders are chosen more often, because faults there do more harm.

@@ -4,8 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "@etcd-ts/base";
 import { IS_LONG } from "@etcd-ts/base/testing";
-import { ERRORS, MessageType, type Status } from "@etcd-ts/proto";
-import { send } from "../workload/endpoint.ts";
+import { MessageType } from "@etcd-ts/proto";
 import { runFailover } from "./run-failover.ts";
 import { ScriptedCluster } from "./scripted-cluster.ts";
 import type { ClusterMember } from "./simulated-cluster.ts";
@@ -234,46 +233,6 @@ test("flapping hints make a follower forget its leader once, and cause no electi
   }
   assert.equal(metrics.leaderChanges, leaderChanges + 1);
   assert.equal(leader.simulated.member!.status.term, status.term);
-});
-
-test("a write that a killed leader took with it fails when the next term begins", () => {
-  const { script, leader, followers } = started(3);
-  leader.process.pause();
-  let error: Status | undefined;
-  send(followers[0]!.simulated, PUT, (_, status) => {
-    error = status;
-  });
-  script.pass(10);
-  leader.kill();
-  script.pass(HEARTBEAT_MS);
-  assert.equal(error, ERRORS.timeoutDueToLeaderFail);
-});
-
-test("a write that a frozen leader holds does not fail when the next term begins", () => {
-  const { script, leader, followers } = started(3);
-  leader.process.pause();
-  const isCompleted = script.invoke(followers[0]!, PUT);
-  script.pass(4 * ELECTION_MS);
-  assert.ok(followers.some(({ simulated }) => simulated.member!.isLeader));
-  assert.equal(isCompleted(), false);
-});
-
-test("a write that a stalled leader held does not land after a false hint has failed it", () => {
-  const { script, cluster, leader, followers } = started(3);
-  leader.process.stallDisk();
-  script.invoke(leader, { ...PUT, key: "other" });
-  script.pass(0.7 * ELECTION_MS);
-  const isCompleted = script.invoke(followers[0]!, PUT);
-  script.pass(10);
-  cluster.reject(leader, followers);
-  script.pass(3 * HEARTBEAT_MS);
-  assert.equal(isCompleted(), true);
-  const { store } = followers[0]!.simulated.member!;
-  const { currentRevision } = store;
-  cluster.network.heal();
-  leader.process.resumeDisk();
-  script.pass(2 * ELECTION_MS);
-  assert.equal(store.currentRevision, currentRevision);
 });
 
 test("restarts and true, false or flapping hints end no lease early and lose no write", () => {

@@ -87,9 +87,7 @@ test("the leader drops a forwarded removal of the last voter", () => {
     nodeId: leader.id,
     context: undefined,
   });
-  leader.simulated.dispatch((member) =>
-    member.onForwarded(1n, [new Entry(EntryType.ConfChange, 0, 0, data)]),
-  );
+  leader.simulated.dispatch((member) => member.onForwarded([new Entry(EntryType.ConfChange, 0, 0, data)], 0));
   script.pass(500);
   assert.deepEqual(leader.simulated.member?.membership.voters(), [leader.id]);
 });

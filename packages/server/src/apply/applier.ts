@@ -80,7 +80,7 @@ export class Applier {
   /** Index of the last entry that was applied, or skipped because it was applied before. */
   appliedIndex: number;
   /** The term of that entry. */
-  private appliedTerm: number;
+  appliedTerm: number;
   /** When the current write began, and whether its time is measured: it may not be quick. */
   private begunAtMs = 0;
   private isTimed = false;
@@ -242,7 +242,7 @@ export class Applier {
     this.open = applyRequest(this.context, request, proposal);
     this.openActivity = this.open && activity;
     if (this.open !== undefined) return this.proceed(entry);
-    this.count(proposal);
+    this.recordApplied(proposal);
     this.logSlow(entry.data!, proposal);
     return "done";
   }
@@ -263,7 +263,7 @@ export class Applier {
       "a write that fails makes no revision",
     );
     finishWrite(this.context, open);
-    this.count(open.proposal);
+    this.recordApplied(open.proposal);
     this.logSlow(entry.data!, open.proposal);
     return "done";
   }
@@ -288,8 +288,10 @@ export class Applier {
     slow.onApplied({ data, tookMs, responseBytes, error: rejection });
   }
 
-  private count(proposal: Proposal | undefined): void {
-    if (proposal !== undefined) this.context.metrics.countRequest(proposal.field, proposal.proposedAtMs);
+  private recordApplied(proposal: Proposal | undefined): void {
+    if (proposal === undefined) return;
+    proposal.applied = true;
+    this.context.metrics.countRequest(proposal.field, proposal.proposedAtMs);
   }
 }
 

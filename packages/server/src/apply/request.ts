@@ -327,7 +327,6 @@ function applyCompaction(
       ? settleWithHeader(context, proposal)
       : settleWithError(proposal, statusOfStoreError(error));
   if (error !== undefined || !request.physical || proposal === undefined) return respond();
-  proposal.awaitsRemoval = true;
   context.afterCompactions(respond);
 }
 

@@ -431,8 +431,8 @@ export class Member implements RaftSink, StateContext {
     this.heartbeats.onSent(to, this.nowMs);
   }
 
-  onForwarded(from: bigint, entries: readonly Entry[]): void {
-    this.writes.addForwarded(from, entries);
+  onForwarded(entries: readonly Entry[], term: number): void {
+    this.writes.addForwarded(entries, term);
   }
 
   onSnapshotWanted(message: Message): void {
@@ -471,6 +471,8 @@ export class Member implements RaftSink, StateContext {
     this.state.push(entries);
     this.watches.onStoreReplaced();
     this.reads.restart();
+    this.writes.onSnapshotInstalled();
+    this.publication.onSnapshotInstalled();
     for (const then of waiters) then();
     this.metrics.snapshotAppliesInFlight = 0;
     this.memberLogger.appliedSnapshot(start);
@@ -491,10 +493,8 @@ export class Member implements RaftSink, StateContext {
   }
 
   onNewTerm(term: number): void {
-    this.reads.onNewTerm();
-    this.writes.onNewTerm(term);
+    this.reads.repeatReadIndex();
     if (!this.raft.isLeader || term !== this.raft.term) return;
-    this.writes.onElected();
     this.leadership.onElected(term);
     this.leaderDuties.onElected();
   }

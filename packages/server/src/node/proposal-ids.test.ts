@@ -30,7 +30,7 @@ test("a proposal is found by its id as long as it is in flight", () => {
     return proposal;
   });
   assert.equal(queue.find(9), undefined, "it is not proposed yet");
-  queue.add(proposals);
+  queue.add(proposals, 1);
   for (const proposal of proposals) assert.equal(queue.find(proposal.id), proposal);
   for (const id of [2, 5, 11]) assert.equal(queue.find(id), undefined);
   proposals[0]!.settled = true;

@@ -31,13 +31,23 @@ export class Publication {
     return hasLeader && this.attributes === "due" ? this.proposeAttributes() : undefined;
   }
 
+  /** The snapshot may contain the proposal, which would then wait for the request timeout. */
+  onSnapshotInstalled(): void {
+    this.repeat();
+  }
+
+  private repeat(): void {
+    if (!this.done) this.attributes = "due";
+  }
+
   private proposeAttributes(): Proposal {
     const { memberId, name, clientUrls } = this.published;
     const memberAttributes = createMembershipAttributes({ name, clientUrls: [...clientUrls] });
     const request = createClusterMemberAttrSetRequest({ memberId, memberAttributes });
     this.attributes = "proposed";
     return new InternalProposal(RaftRequestField.clusterMemberAttrSet, request, (error) => {
-      this.attributes = error === undefined ? "applied" : "due";
+      if (error === undefined) this.attributes = "applied";
+      else this.repeat();
     });
   }
 }

@@ -86,8 +86,8 @@ export interface RaftSink {
   readonly memberLogger: MemberLogger;
   onCommittedEntries(entries: readonly Entry[]): void;
   onReadState(state: ReadState): void;
-  /** Called with proposals that another member has forwarded to this one. */
-  onForwarded(from: bigint, entries: readonly Entry[]): void;
+  /** Called with proposals that another member has forwarded to this one. `term` may be 0. */
+  onForwarded(entries: readonly Entry[], term: number): void;
   /** Called when a heartbeat is sent. */
   onHeartbeat(to: bigint): void;
   /**
@@ -102,6 +102,8 @@ export interface RaftSink {
 }
 
 export class RaftDriver {
+  /** When the last message from the member that was then the leader arrived. */
+  leaderHeardAtMs = Number.NEGATIVE_INFINITY;
   private readonly storage: MemoryStorage;
   private readonly node: RawNode;
   private readonly memberId: bigint;
@@ -153,6 +155,10 @@ export class RaftDriver {
 
   get isLeader(): boolean {
     return this.leader === this.memberId;
+  }
+
+  leadsIn(term: number): boolean {
+    return this.isLeader && this.term === term;
   }
 
   /** Whether the member neither leads nor is a candidate. */
@@ -276,9 +282,25 @@ export class RaftDriver {
     this.node.transferLeader(to);
   }
 
-  /** Returns false if the entries were dropped because there is no leader. */
+  /**
+   * Proposes entries that can enter the log only in the current term. There must be a leader.
+   * Returns false if this member leads and raft has dropped them.
+   */
   propose(entries: readonly Entry[]): boolean {
-    return this.node.proposeEntries(entries) === undefined;
+    // An upstream member panics if it has to forward a proposal with a term. That term's own leader
+    // never has to (`docs/internals/decisions/repeated-proposals.md`).
+    assert(this.leader !== 0n, "a proposal goes only to the leader of its term");
+    if (this.isLeader) return this.node.proposeEntries(entries) === undefined;
+    const proposal = new Message(MessageType.Prop, this.leader, this.memberId);
+    proposal.term = this.term;
+    proposal.entries = entries;
+    this.send(proposal);
+    return true;
+  }
+
+  /** Appends another member's entries, or forwards them to the leader without a term. */
+  proposeForwarded(entries: readonly Entry[]): void {
+    this.node.proposeEntries(entries);
   }
 
   /** Passes a message on. Messages that no member would send are logged and ignored. */
@@ -286,9 +308,10 @@ export class RaftDriver {
     const fault = messageError(message, this.memberId);
     if (fault !== undefined)
       return this.sink.raftLogger.warn(`ignored a message from ${message.from.toString(16)}: ${fault}`);
-    if (message.type === MessageType.Prop) return this.sink.onForwarded(message.from, message.entries);
+    if (message.type === MessageType.Prop) return this.sink.onForwarded(message.entries, message.term);
     this.recordResponse(message);
     this.node.step(message);
+    if (message.from === this.leader) this.leaderHeardAtMs = this.sink.nowMs;
   }
 
   private recordResponse({ type, term, from }: Message): void {

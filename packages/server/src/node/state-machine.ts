@@ -200,6 +200,11 @@ export class StateMachine implements ApplierContext {
     return this.applier.appliedIndex;
   }
 
+  /** Term of that entry. */
+  get appliedTerm(): number {
+    return this.applier.appliedTerm;
+  }
+
   /** Index of the entry that is being applied. */
   get applyingIndex(): number {
     return this.appliedIndex + 1;

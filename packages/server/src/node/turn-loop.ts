@@ -176,11 +176,8 @@ export class TurnLoop {
   }
 
   private onPeerRefused(peer: bigint): void {
-    const { elections, writes } = this.member;
-    const wasLeader = elections.onRefused(peer);
-    if (!wasLeader) return;
-    writes.onLeaderGone(peer);
-    this.onTurnEnd();
+    const wasLeader = this.member.elections.onRefused(peer);
+    if (wasLeader) this.onTurnEnd();
   }
 
   /** Handles the result of a storage command, and runs the work that it unblocks. */
@@ -217,7 +214,7 @@ export class TurnLoop {
     } while (mayHaveMore);
 
     // 2. The poll needs the applied membership, and the publication a leader. The sweep forgets the
-    // writes that were just applied, which makes room for queued ones.
+    // writes that were just applied, which makes room for queued ones, and queues the lost ones again.
     elections.maybePoll();
     this.publish();
     writes.sweep();
@@ -242,8 +239,7 @@ export class TurnLoop {
       watches.nextWakeMs(),
     );
 
-    // 5. A change of leader fails the unconfirmed reads. It is noticed only now, so that the read
-    // states of stage 1 have confirmed all that they can.
+    // 5. A new leader must confirm the reads that are still unconfirmed after stage 1.
     this.noticeLeader();
   }
 
@@ -294,9 +290,7 @@ export class TurnLoop {
     if (leader === this.leaderSeen.leader) return;
     memberLogger.leaderChanged(this.leaderSeen, { leader, term });
     if (leader !== 0n) {
-      // Reads that have waited for the first leader since the start keep waiting.
-      if (metrics.leaderChanges === 0) reads.onNewTerm();
-      else reads.onNewLeader();
+      reads.repeatReadIndex();
       metrics.leaderChanges++;
     }
     heartbeats.reset();

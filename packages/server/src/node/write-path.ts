@@ -3,6 +3,9 @@
  * queued until the end of the turn, when the queued writes become one append (`write-queue.ts`).
  * When its entry is applied, the waiting proposal is found by its id. Changes of the membership go
  * the same way, one at a time.
+ *
+ * A proposal can enter the log only in the term in which it was made. If an entry of a later term
+ * is applied without it, it is queued again (`docs/internals/decisions/repeated-proposals.md`).
  */
 
 import { assert } from "@etcd-ts/base";
@@ -77,12 +80,6 @@ export class WritePath {
   private readonly batchAppends = new Array<number>(BATCHES_IN_FLIGHT_MAX).fill(0);
   /** The leader whose connection to this member broke last, and when. */
   private lostLeader = { id: 0n, atMs: 0 };
-  /** The ids of the proposals that this member has made in one term, the last included. */
-  private proposed = { term: 0, firstId: 0, lastId: 0 };
-  /** These proposals went to a leader whose process has ended since. */
-  private orphaned: (WritePath["proposed"] & { readonly leader: bigint }) | undefined;
-  /** When this member last became the leader. */
-  private electedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(
     private readonly context: WriteContext,
@@ -135,18 +132,20 @@ export class WritePath {
 
   /**
    * Adds proposals of another member, which took this one for the leader. They wait until a leader
-   * accepts them.
+   * accepts them. `term` is the only term in which they may be appended, or 0 for any.
    */
-  addForwarded(from: bigint, entries: readonly Entry[]): void {
-    this.forwarded.add(from, entries, this.context.nowMs);
+  addForwarded(entries: readonly Entry[], term: number): void {
+    this.forwarded.add({ entries, term, sinceMs: this.context.nowMs });
   }
 
   private passForwarded(): void {
     if (!this.leaderAccepts) return;
     const { raft, nowMs, requestTimeoutMs } = this.context;
-    for (const entries of this.forwarded.takeSince(nowMs - requestTimeoutMs)) {
+    for (const { entries, term } of this.forwarded.takeSince(nowMs - requestTimeoutMs)) {
+      // The sender proposes these again, so they would be applied twice.
+      if (term !== 0 && !raft.leadsIn(term)) continue;
       const isAdmitted = raft.isLeader ? entries.every((entry) => this.admitForwarded(entry)) : true;
-      if (isAdmitted) raft.propose(entries);
+      if (isAdmitted) raft.proposeForwarded(entries);
     }
   }
 
@@ -188,9 +187,9 @@ export class WritePath {
    * Fails queued proposals that were cancelled, are denied now, or belong to an ended leadership.
    */
   private dropObsolete(): void {
-    const { isLeader, term } = this.context.raft;
+    const { raft } = this.context;
     const isObsolete = ({ gone, leaderTerm }: Proposal) =>
-      gone === true || (leaderTerm !== undefined && !(isLeader && leaderTerm === term));
+      gone === true || (leaderTerm !== undefined && !raft.leadsIn(leaderTerm));
     for (const proposal of this.queue.takeWhere(isObsolete))
       this.giveUp(proposal, proposal.gone ? ERRORS.contextCanceled : ERRORS.notLeader);
     if (!this.context.state.auth.enabled) return;
@@ -212,13 +211,14 @@ export class WritePath {
   proposeChange(): void {
     const { raft, nowMs } = this.context;
     if (!this.canProposeChange) return;
-    const change = this.changes.takeDue(nowMs);
+    const change = this.changes.takeDue(nowMs, raft.term);
     if (change !== undefined) raft.propose([change]);
   }
 
   /** Proposes everything that is queued, even if appends are in progress. */
   flush(): void {
     assert(this.context.raft.isLeader, "only a leader flushes, before it transfers the leadership");
+    if (this.awaitsEarlierTerm) return;
     this.dropObsolete();
     while (this.queue.count > 0) {
       this.queue.retire(Number.POSITIVE_INFINITY);
@@ -232,10 +232,7 @@ export class WritePath {
     if (proposals.length === 0) return;
     // Proposals in progress are searched by id, and the queue may have changed their order.
     for (const proposal of proposals) proposal.id = ids.next();
-    this.proposals.add(proposals);
-    if (this.proposed.term !== raft.term)
-      this.proposed = { term: raft.term, firstId: proposals[0]!.id, lastId: 0 };
-    this.proposed.lastId = proposals.at(-1)!.id;
+    this.proposals.add(proposals, raft.term);
     this.batchAppends.shift();
     this.batchAppends.push(raft.lastAppend + 1);
     metrics.writes.onProposed(proposals[0]!.proposedAtMs);
@@ -255,9 +252,14 @@ export class WritePath {
 
   /** Appends of other members' proposals may never cease, so only earlier batches are awaited. */
   private get canAppend(): boolean {
-    if (!this.leaderAccepts) return false;
+    if (!this.leaderAccepts || this.awaitsEarlierTerm) return false;
     const { appendsInFlight, durableAppend } = this.context.raft;
     return appendsInFlight < BATCHES_IN_FLIGHT_MAX || durableAppend >= this.batchAppends[0]!;
+  }
+
+  /** Writes of an earlier term may need another attempt, which no later write must overtake. */
+  private get awaitsEarlierTerm(): boolean {
+    return this.proposals.term !== this.context.raft.term && this.proposals.hasUndecided;
   }
 
   /**
@@ -271,20 +273,18 @@ export class WritePath {
 
   /** Called when the connection to a member breaks. */
   onConnectionLost(member: bigint): void {
-    const { raft, nowMs, options } = this.context;
-    // It may take this member for dead and fail its proposals, so they must not arrive later.
-    if (options.earlyElection) this.forwarded.dropFrom(member);
+    const { raft, nowMs } = this.context;
     if (member === raft.leader) this.lostLeader = { id: member, atMs: nowMs };
   }
 
   /**
-   * Whether the leader has probably died. Writes would be lost on the way to it, so they wait. If
-   * it has died, raft notices within two election timeouts. Otherwise messages may still reach it.
+   * Whether the connection to the leader has broken, and no other carries its messages. Writes would
+   * be lost on the way, so they wait. A message just after the break may have been sent before it.
    */
   private get isLeaderLost(): boolean {
-    const { raft, reachable, nowMs } = this.context;
+    const { raft, reachable, options } = this.context;
     const { id, atMs } = this.lostLeader;
-    return raft.leader === id && !reachable.has(id) && nowMs - atMs < 2 * this.electionMs;
+    return raft.leader === id && !reachable.has(id) && raft.leaderHeardAtMs < atMs + options.heartbeatMs / 2;
   }
 
   /**
@@ -315,42 +315,30 @@ export class WritePath {
 
   /** Called after entries were applied. */
   sweep(): void {
-    this.proposals.sweep();
-    this.queue.retire(this.context.nowMs - this.electionMs);
+    const { proposals, queue, changes } = this;
+    const { state, nowMs } = this.context;
+    proposals.sweep();
+    if (state.appliedTerm > proposals.term && proposals.hasUndecided) this.repeatLost();
+    changes.onApplied(state.appliedTerm);
+    queue.retire(nowMs - this.electionMs);
   }
 
   // ---- without a response -----------------------------------------------------------------------
 
-  /** Called when this member has become the leader. */
-  onElected(): void {
-    this.electedAtMs = this.context.nowMs;
+  /** Queues the proposals again that an earlier term has ended without. */
+  private repeatLost(): void {
+    const { repeatable, unrepeatable } = this.proposals.endTerm(this.context.state.appliedTerm);
+    this.queue.putBack(repeatable);
+    for (const proposal of unrepeatable) this.giveUp(proposal, ERRORS.timeoutDueToLeaderFail);
   }
 
-  /** Called when the process of the leader has probably ended. */
-  onLeaderGone(leader: bigint): void {
-    if (this.proposed.term === this.context.raft.term) this.orphaned = { ...this.proposed, leader };
+  /** Called when a snapshot has replaced entries, so the outcome of all proposals is unknown. */
+  onSnapshotInstalled(): void {
+    this.proposals.onSnapshotInstalled();
+    this.changes.onSnapshotInstalled();
   }
 
-  /**
-   * Called when the first entry of a term is applied. Proposals that a dead leader took, and that
-   * are not applied by now, are lost. The error still leaves the outcome open, as the hint can be
-   * false.
-   */
-  onNewTerm(term: number): void {
-    const { orphaned } = this;
-    if (orphaned === undefined || term <= orphaned.term) return;
-    this.orphaned = undefined;
-    if (this.context.reachable.has(orphaned.leader)) return;
-    for (const proposal of this.proposals.overdue(Number.POSITIVE_INFINITY))
-      if (orphaned.firstId <= proposal.id && proposal.id <= orphaned.lastId)
-        this.giveUp(proposal, ERRORS.timeoutDueToLeaderFail);
-  }
-
-  /**
-   * Gives up proposals that were made before this time. A change of leader alone is no reason to
-   * give up sooner: a paused leader forwards them when it resumes, and they would overwrite what
-   * their clients have written since. Only a leader that seems dead is ({@link onNewTerm}).
-   */
+  /** Gives up proposals that arrived before this time. Those in flight may still be applied. */
   expire(beforeMs: number): void {
     this.changes.expire(beforeMs);
     if (this.pendingCount === 0) return;
@@ -366,8 +354,6 @@ export class WritePath {
   /** Returns why a write that was proposed at this time has no response. */
   private timeoutSince(proposedAtMs: number): Status {
     const { id, raft, state, reachable } = this.context;
-    const untilElectedMs = this.electedAtMs - proposedAtMs;
-    if (untilElectedMs > 0 && untilElectedMs < 2 * this.electionMs) return ERRORS.timeoutDueToLeaderFail;
     if (raft.leader === 0n) return ERRORS.timeout;
     const voters = state.membership.voters();
     const isConnected = raft.isLeader

@@ -1,19 +1,20 @@
 /**
- * Proposals that other members have forwarded to this one as their leader. If it no longer leads,
- * they continue to the next leader, as soon as there is one; as in upstream.
+ * Proposals that other members have forwarded to this one as their leader. They wait while it
+ * transfers the leadership, its WAL is stalled, or it knows no leader.
  */
 
 import type { Entry } from "@etcd-ts/proto";
 import { FORWARDED_BYTES_WAITING } from "../limits.ts";
 
-interface Waiting {
-  readonly from: bigint;
+export interface Forwarded {
   readonly entries: readonly Entry[];
+  /** The only term in which they may be appended. Upstream sends 0, which allows any term. */
+  readonly term: number;
   readonly sinceMs: number;
 }
 
 export class ForwardedProposals {
-  private waiting: Waiting[] = [];
+  private waiting: Forwarded[] = [];
   private bytes = 0;
 
   get isEmpty(): boolean {
@@ -21,24 +22,19 @@ export class ForwardedProposals {
   }
 
   /** Adds the entries of one message. */
-  add(from: bigint, entries: readonly Entry[], nowMs: number): void {
-    const bytes = this.bytes + bytesOf(entries);
+  add(forwarded: Forwarded): void {
+    const bytes = this.bytes + bytesOf(forwarded.entries);
     if (bytes > FORWARDED_BYTES_WAITING) return;
     this.bytes = bytes;
-    this.waiting.push({ from, entries, sinceMs: nowMs });
-  }
-
-  dropFrom(member: bigint): void {
-    this.waiting = this.waiting.filter(({ from }) => from !== member);
-    this.bytes = this.waiting.reduce((sum, { entries }) => sum + bytesOf(entries), 0);
+    this.waiting.push(forwarded);
   }
 
   /** Removes and returns those that have arrived since this time. Drops the others. */
-  takeSince(sinceMs: number): readonly (readonly Entry[])[] {
+  takeSince(sinceMs: number): readonly Forwarded[] {
     const { waiting } = this;
     this.waiting = [];
     this.bytes = 0;
-    return waiting.filter((each) => each.sinceMs >= sinceMs).map(({ entries }) => entries);
+    return waiting.filter((each) => each.sinceMs >= sinceMs);
   }
 }
 

@@ -3,7 +3,8 @@
  * because raft accepts a change only when the last one is applied.
  *
  * A change is checked immediately before it is proposed, because the changes ahead of it alter the
- * quorum. It is proposed once. If it is lost, it times out and the client decides whether to retry.
+ * quorum. It is checked and proposed again if its term ends without it. If it is lost otherwise, it
+ * times out, and the client decides whether to retry.
  */
 
 import { utf8Bytes } from "@etcd-ts/base";
@@ -32,8 +33,11 @@ export interface ChangeWaiter {
 
 interface ProposedChange {
   readonly id: bigint;
-  readonly waiter: ChangeWaiter;
+  readonly change: MembershipChange;
   readonly proposedAtMs: number;
+  readonly term: number;
+  /** Whether the member has skipped entries since, among which the change may be. */
+  mayBeInSnapshot: boolean;
 }
 
 export class MembershipChanges {
@@ -54,7 +58,7 @@ export class MembershipChanges {
   }
 
   /** The change to propose now, or undefined. */
-  takeDue(nowMs: number): Entry | undefined {
+  takeDue(nowMs: number, term: number): Entry | undefined {
     while (this.isDue) {
       const change = this.waiting.shift()!;
       const { type, nodeId, waiter } = change;
@@ -63,7 +67,7 @@ export class MembershipChanges {
       if (!isAdmitted) continue;
       const id = this.ids.whole(this.ids.next());
       const context = change.context === "" ? undefined : utf8Bytes(change.context);
-      this.inFlight = { id, waiter, proposedAtMs: nowMs };
+      this.inFlight = { id, change, proposedAtMs: nowMs, term, mayBeInSnapshot: false };
       return new Entry(EntryType.ConfChange, 0, 0, encodeConfChange({ id, type, nodeId, context }));
     }
     return undefined;
@@ -75,9 +79,22 @@ export class MembershipChanges {
    */
   take(id: bigint): ChangeWaiter | undefined {
     if (this.inFlight?.id !== id) return undefined;
-    const { waiter } = this.inFlight;
+    const { waiter } = this.inFlight.change;
     this.inFlight = undefined;
     return waiter;
+  }
+
+  onSnapshotInstalled(): void {
+    if (this.inFlight !== undefined) this.inFlight.mayBeInSnapshot = true;
+  }
+
+  /** Called with the term of the last applied entry. No change of an earlier term can follow it. */
+  onApplied(appliedTerm: number): void {
+    const { inFlight } = this;
+    if (inFlight === undefined || inFlight.term >= appliedTerm) return;
+    this.inFlight = undefined;
+    if (inFlight.mayBeInSnapshot) inFlight.change.waiter.onRejected(ERRORS.timeoutDueToLeaderFail);
+    else this.waiting.unshift(inFlight.change);
   }
 
   /** Drops cancelled changes, and fails a change that was proposed before this time. */
@@ -85,12 +102,12 @@ export class MembershipChanges {
     this.waiting = this.waiting.filter(({ waiter }) => !waiter.gone);
     const { inFlight } = this;
     if (inFlight === undefined) return;
-    if (inFlight.waiter.gone) this.inFlight = undefined;
+    if (inFlight.change.waiter.gone) this.inFlight = undefined;
     else if (inFlight.proposedAtMs < beforeMs) this.take(inFlight.id)?.onRejected(ERRORS.timeout);
   }
 
   failAll(error: Status): void {
-    const changes = [this.inFlight, ...this.waiting];
+    const changes = [this.inFlight?.change, ...this.waiting];
     this.inFlight = undefined;
     this.waiting = [];
     for (const change of changes) change?.waiter.onRejected(error);

@@ -10,7 +10,7 @@ function proposed(queue: ProposalQueue, ...ids: number[]): InternalProposal[] {
     proposal.id = id;
     return proposal;
   });
-  queue.add(proposals);
+  queue.add(proposals, 1);
   return proposals as unknown as InternalProposal[];
 }
 

@@ -1,22 +1,43 @@
 /**
- * The proposals of this member that are in progress, until they are completed or time out. Their
- * ids ascend.
+ * The proposals of this member that are in progress, until they are completed, lost or overdue.
+ * Their ids ascend, and the undecided ones all belong to one term
+ * (`docs/internals/decisions/repeated-proposals.md`).
  */
 
+import { assert } from "@etcd-ts/base";
 import type { Proposal } from "./proposal.ts";
 
+/** The proposals that a term has ended without, in the order in which they were made. */
+export interface EndOfTerm {
+  /** These were not applied, and can be proposed again. */
+  readonly repeatable: readonly Proposal[];
+  /** These may be in a snapshot, or a later write of their client was applied. */
+  readonly unrepeatable: readonly Proposal[];
+}
+
 export class ProposalQueue {
+  /** The term in which the last proposals were made. */
+  term = 0;
   private inFlight: Proposal[] = [];
   private head = 0;
-  /** Compactions that are applied, but are completed only when their records are removed. */
-  private awaitingRemoval: Proposal[] = [];
+  /** Proposals that are applied, but not completed yet. */
+  private completing: Proposal[] = [];
+  /** The proposals up to this id were in progress when a snapshot was installed. */
+  private lastIdBeforeSnapshot = 0;
 
   get pendingCount(): number {
-    return this.inFlight.length - this.head + this.awaitingRemoval.length;
+    return this.inFlight.length - this.head + this.completing.length;
   }
 
-  /** Adds proposals that were just proposed. */
-  add(taken: readonly Proposal[]): void {
+  /** Whether a proposal is neither applied nor given up, as of the last {@link sweep}. */
+  get hasUndecided(): boolean {
+    return this.head < this.inFlight.length;
+  }
+
+  /** Adds proposals that were just proposed in this term. */
+  add(taken: readonly Proposal[], term: number): void {
+    assert(term === this.term || !this.hasUndecided, "the undecided proposals belong to one term");
+    this.term = term;
     for (const proposal of taken) this.inFlight.push(proposal);
   }
 
@@ -33,19 +54,15 @@ export class ProposalQueue {
     return found?.id === id ? found : undefined;
   }
 
-  /**
-   * Removes settled proposals from the front. Compactions that wait for their removal are set
-   * aside.
-   */
+  /** Removes decided proposals from the front. Those that are not completed yet are set aside. */
   sweep(): void {
     const { inFlight } = this;
-    if (this.awaitingRemoval.length > 0)
-      this.awaitingRemoval = this.awaitingRemoval.filter(({ settled }) => !settled);
+    if (this.completing.length > 0) this.completing = this.completing.filter(({ settled }) => !settled);
     for (; this.head < inFlight.length; this.head++) {
       const first = inFlight[this.head]!;
       if (first.settled) continue;
-      if (!first.awaitsRemoval) break;
-      this.awaitingRemoval.push(first);
+      if (!first.applied) break;
+      this.completing.push(first);
     }
     if (this.head === inFlight.length) {
       this.inFlight = [];
@@ -56,17 +73,42 @@ export class ProposalQueue {
     }
   }
 
+  /** Called when the member has skipped entries, among which any of the proposals may be. */
+  onSnapshotInstalled(): void {
+    this.lastIdBeforeSnapshot = this.inFlight.at(-1)?.id ?? 0;
+  }
+
+  /** Removes and returns the undecided proposals, after an entry of a later term was applied. */
+  endTerm(appliedTerm: number): EndOfTerm {
+    assert(appliedTerm > this.term, "a proposal can be committed until an entry of a later term is");
+    const repeatable: Proposal[] = [];
+    const unrepeatable: Proposal[] = [];
+    const clientsWithLaterWrite = new Set<Proposal["client"]>();
+    for (const proposal of this.inFlight.slice(this.head).reverse()) {
+      const { id, client, applied, settled } = proposal;
+      if (applied) clientsWithLaterWrite.add(client);
+      if (settled) continue;
+      if (applied) this.completing.push(proposal);
+      else if (id <= this.lastIdBeforeSnapshot || clientsWithLaterWrite.has(client))
+        unrepeatable.push(proposal);
+      else repeatable.push(proposal);
+    }
+    this.inFlight = [];
+    this.head = 0;
+    return { repeatable: repeatable.reverse(), unrepeatable: unrepeatable.reverse() };
+  }
+
   /** Proposals that were made before this time and still wait for the log. */
   overdue(beforeMs: number): readonly Proposal[] {
     return this.inFlight.filter(
-      ({ proposedAtMs, settled, awaitsRemoval }) => proposedAtMs < beforeMs && !settled && !awaitsRemoval,
+      ({ proposedAtMs, settled, applied }) => proposedAtMs < beforeMs && !settled && !applied,
     );
   }
 
   /** Removes and returns all unsettled proposals, because the member stops. */
   takeAll(): readonly Proposal[] {
-    const all = [...this.awaitingRemoval, ...this.inFlight.slice(this.head)];
-    this.awaitingRemoval = [];
+    const all = [...this.completing, ...this.inFlight.slice(this.head)];
+    this.completing = [];
     this.inFlight = [];
     this.head = 0;
     return all.filter((proposal) => !proposal.settled);

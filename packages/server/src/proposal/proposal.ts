@@ -26,11 +26,11 @@ export interface Proposal {
   /** The user who made the request. Missing while auth is off. */
   readonly username?: string;
   readonly authRevision?: number;
-  /** Low 48 bits of the request id. 0 until it is proposed. */
+  /** Low 48 bits of the request id. Each attempt has its own. 0 until it is proposed. */
   id: number;
   /** If set, it is proposed only while this member leads in this term, and is never forwarded. */
   leaderTerm?: number;
-  /** Clock of the turn in which it was proposed. */
+  /** When it arrived. The request timeout counts from this time, over all attempts. */
   proposedAtMs: number;
   /**
    * Whether it has been completed: applied, rejected or timed out. The entry of a settled proposal
@@ -38,10 +38,11 @@ export interface Proposal {
    */
   settled: boolean;
   /**
-   * A compaction that is applied, and is completed only when its records are removed, however long
-   * that takes.
+   * Whether its entry is applied. It then gets no new attempt and does not time out, although it
+   * may be settled later: a physical compaction waits for the removal of its records, and a write
+   * over the quota for the alarm.
    */
-  awaitsRemoval: boolean;
+  applied: boolean;
   /** The call that a stall in this request is attributed to. Missing for the member's own. */
   readonly call?: Activity;
   /** The client's connection. Undefined for the member's own proposals. */
@@ -75,7 +76,7 @@ export class InternalProposal<F extends RaftField = RaftField> implements Propos
   id = 0;
   proposedAtMs = 0;
   settled = false;
-  awaitsRemoval = false;
+  applied = false;
 
   /** `onEnd` gets undefined when the request is applied, or else the error. */
   constructor(

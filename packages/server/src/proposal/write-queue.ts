@@ -78,6 +78,12 @@ export class WriteQueue {
     this.bytes += proposal.body.length;
   }
 
+  /** Puts writes ahead of all that wait. Nothing may be in flight. */
+  putBack(proposals: readonly Proposal[]): void {
+    this.retire(Number.POSITIVE_INFINITY);
+    for (const proposal of [...proposals, ...this.takeWhere(() => true)]) this.add(proposal);
+  }
+
   /** If false, `take` would return nothing. */
   get hasDue(): boolean {
     if (this.count === 0) return false;
@@ -217,7 +223,7 @@ export class WriteQueue {
     const { batches } = this;
     while (batches.length > 0) {
       const { last, atMs, weight, lanes } = batches[0]!;
-      if (!last.settled && !last.awaitsRemoval && atMs >= beforeMs) return;
+      if (!last.settled && !last.applied && atMs >= beforeMs) return;
       batches.shift();
       this.windowUsed -= weight;
       if (lanes === undefined) continue;

@@ -49,19 +49,11 @@ export class ReadBarrier {
     return context;
   }
 
-  /**
-   * Called when the first entry of a new term is committed. Repeats the round at once, because raft
-   * may have delayed or dropped it.
-   */
-  retryRound(): void {
-    if (this.round !== undefined) this.round.sentAtMs = Number.NEGATIVE_INFINITY;
-  }
-
-  /** Called when there is a new leader, which does not know this round. Returns its reads. */
-  takeRound(): readonly Read[] {
-    const reads = this.round?.reads ?? [];
-    this.round = undefined;
-    return reads;
+  /** Makes the current round due again at once. Returns false if there is none. */
+  retryRound(): boolean {
+    if (this.round === undefined) return false;
+    this.round.sentAtMs = Number.NEGATIVE_INFINITY;
+    return true;
   }
 
   onReadState(context: number, index: number): void {

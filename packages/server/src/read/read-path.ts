@@ -6,7 +6,7 @@
  */
 
 import { asBuffer, type Clock } from "@etcd-ts/base";
-import { ERRORS, type Status } from "@etcd-ts/proto";
+import type { Status } from "@etcd-ts/proto";
 import type { ReadState } from "@etcd-ts/raft";
 import { READ_RELEASE_MS } from "../limits.ts";
 import type { RequestIds } from "../proposal/request-ids.ts";
@@ -123,14 +123,10 @@ export class ReadPath {
     if (count < ready.length) this.context.wake();
   }
 
-  /** Called when another member leads. The reads of the current round fail, as upstream. */
-  onNewLeader(): void {
-    for (const read of this.barrier.takeRound()) read.fail(ERRORS.leaderChanged);
-  }
-
-  /** Repeats at once what raft may have dropped because the term was new. */
-  onNewTerm(): void {
-    this.barrier.retryRound();
+  /** Called for a new leader or term: raft may have dropped the request of the current round. */
+  repeatReadIndex(): void {
+    const hasRound = this.barrier.retryRound();
+    if (hasRound) this.context.wake();
   }
 
   /** Called when another state machine replaces the current one. */

@@ -218,9 +218,8 @@ export function proposeFor(member: ServedMember, call: UnaryCall, command: RaftC
       // This member may lag behind the grant that permits the request.
       else {
         const onEnd = onceOrOnCancel(call, (error) => {
-          // A leader change fails reads, but must not fail a write that has not been proposed yet.
-          if (error !== undefined && error !== ERRORS.leaderChanged) reject(call, error);
-          else if (!call.finished) attempt(error === undefined);
+          if (error !== undefined) reject(call, error);
+          else if (!call.finished) attempt(true);
         });
         member.read(new BarrierRead(onEnd));
       }
@@ -408,8 +407,7 @@ export function whenPermissionsAreCurrent(
     new BarrierRead((error) => {
       if (call.finished) return;
       if (error === undefined) then();
-      else if (error === ERRORS.leaderChanged || error === ERRORS.timeout)
-        whenPermissionsAreCurrent(member, call, then, onRejected);
+      else if (error === ERRORS.timeout) whenPermissionsAreCurrent(member, call, then, onRejected);
       else onRejected(error);
     }, call),
   );

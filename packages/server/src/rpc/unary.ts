@@ -47,7 +47,7 @@ export class UnaryProposal implements Proposal {
   id = 0;
   proposedAtMs = 0;
   settled = false;
-  awaitsRemoval = false;
+  applied = false;
   responseBytes = -1;
   rejection = "";
   readonly username: string;
