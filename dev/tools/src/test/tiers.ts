@@ -11,6 +11,7 @@ export const COSTLY_TESTS = [
   "sim/src/cluster/database-damage",
   "sim/src/cluster/early-election",
   "sim/src/cluster/known-bugs",
+  "sim/src/cluster/leader-changes",
   "sim/src/cluster/lease-failover",
   "sim/src/cluster/membership-changes",
   "sim/src/cluster/received-snapshot",
