@@ -52,9 +52,9 @@ test("under random faults, no call fails without a cause and no write is committ
 
 /** `seed` is the first one to try. */
 const CATCHES = {
-  "retried-early": { words: /commits a write for the second time/, seed: 1 },
-  "retried-after-snapshot": { words: /commits a write for the second time/, seed: 1 },
-  "proposal-term-ignored": { words: /commits a write for the second time/, seed: 1 },
+  "retried-early": { words: /commits a write for the second time/, seed: 6 },
+  "retried-after-snapshot": { words: /commits a write for the second time/, seed: 19 },
+  "proposal-term-ignored": { words: /commits a write for the second time/, seed: 3 },
   "retried-last": { words: /repeated a write after a later one/, seed: 1 },
   "never-retried": { words: /failed without a cause/, seed: 1 },
 } as const;
