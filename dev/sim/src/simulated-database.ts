@@ -8,6 +8,7 @@ import type { Random } from "@etcd-ts/base";
 import { indexOfDatabase, removeCheckpoint } from "@etcd-ts/mvcc";
 import { type DatabasePort, indexDemandOf, type MemberEvent, type StorageCommand } from "@etcd-ts/server";
 import {
+  BackendHash,
   type CommitBatch,
   type DataDirectory,
   type Disk,
@@ -85,8 +86,8 @@ export class SimulatedDatabase implements DatabasePort {
       case "hash":
         return void this.clock.withinOfDisk(FETCH_MS_MAX, () => {
           const { job, root, records } = command;
-          if (records === undefined) throw new Error("the simulator only supports HashKV");
-          const hashing = new RecordHash(this.storage.fileOf(root), root, records);
+          const file = this.storage.fileOf(root);
+          const hashing = records ? new RecordHash(file, root, records) : new BackendHash(file, root);
           while (!hashing.run());
           this.emit({ kind: "hashed", job, hash: hashing.hash });
         });

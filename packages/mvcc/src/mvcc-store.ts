@@ -103,7 +103,8 @@ export class MvccStore implements KeyValueStore {
   }
 
   get keyCount(): number {
-    return this.state.index.tree.live;
+    const { isWriting, keyCountBeforeWrite, index } = this.state;
+    return isWriting ? keyCountBeforeWrite : index.tree.live;
   }
 
   get counters(): StoreCounters {

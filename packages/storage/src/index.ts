@@ -2,7 +2,13 @@ export type { WalMetadata } from "@etcd-ts/proto";
 export * from "./backend/backend-types.ts";
 export * from "./backend/commit-thread.ts";
 export * from "./backend/committer.ts";
-export { hashOfFile, packRevision, RecordHash, type RecordHashOptions } from "./backend/database-hash.ts";
+export {
+  BackendHash,
+  hashOfFile,
+  packRevision,
+  RecordHash,
+  type RecordHashOptions,
+} from "./backend/database-hash.ts";
 export * from "./backend/inline-storage.ts";
 export * from "./backend/node-file.ts";
 export type { PageStream } from "./backend/page-stream.ts";

@@ -31,8 +31,12 @@ export interface Endpoint {
 
 /** A client with root's certificate, which needs no login. */
 export function asRoot(): CallOrigin {
+  return withCertificate("root");
+}
+
+export function withCertificate(user: string): CallOrigin {
   // The member reads only the common name.
-  const certificate = () => ({ subject: { CN: "root" } }) as ReturnType<Peer["certificate"]>;
+  const certificate = () => ({ subject: { CN: user } }) as ReturnType<Peer["certificate"]>;
   return { metadata: new LocalMetadata([]), peer: { ...localPeer(), certificate } };
 }
 

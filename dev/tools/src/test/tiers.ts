@@ -15,6 +15,7 @@ export const COSTLY_TESTS = [
   "sim/src/cluster/lease-failover",
   "sim/src/cluster/membership-changes",
   "sim/src/cluster/received-snapshot",
+  "sim/src/cluster/sliced-writes",
   "sim/src/cluster/stalled-disk",
   "sim/src/crash-images/",
   "sim/src/damage/",

@@ -31,6 +31,8 @@ export class StoreState {
   scheduledMark = 0;
   /** A write task has run its first slice but not its last. */
   isWriting = false;
+  /** The number of live keys when that write began. */
+  keyCountBeforeWrite = 0;
 
   constructor(
     readonly index: KeyIndex,

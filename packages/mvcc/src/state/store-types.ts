@@ -115,6 +115,9 @@ export interface LeaseAttachments {
   exists(id: bigint): boolean;
   attach(id: bigint, key: Uint8Array): void;
   detach(id: bigint, key: Uint8Array): void;
+  /** These enclose each write, whose changes no reader may see before its end. */
+  beginWrite?(): void;
+  endWrite?(): void;
 }
 
 /**

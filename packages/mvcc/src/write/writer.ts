@@ -34,6 +34,8 @@ export class Writer {
   begin(): void {
     assert(!this.state.isWriting, "writes come one at a time");
     this.state.isWriting = true;
+    this.state.keyCountBeforeWrite = this.state.index.tree.live;
+    this.state.leases.beginWrite?.();
     this.changed = 0;
     this.isListening = this.state.listener !== undefined;
     if (this.isListening) this.changes.begin(this.revision);
@@ -76,6 +78,7 @@ export class Writer {
     // Ending twice would make a revision without records, which a start rejects as damage.
     assert(this.state.isWriting, "a write ends once");
     this.state.isWriting = false;
+    this.state.leases.endWrite?.();
     if (this.changed === 0) return 0;
     const revision = ++this.state.currentRevision;
     this.state.index.records.keepWithinBound();

@@ -7,6 +7,7 @@ import { type SnapshotJob, type StorageCommand, StorageJobs } from "./storage-jo
 class Fixture {
   nowMs = 0;
   pins = 0;
+  readonly committedRevision = 1;
   readonly commands: StorageCommand[] = [];
   readonly backend = { size: 40_960, pinCommitted: () => this.pin() } as unknown as Backend;
   private waiting: (() => void)[] = [];

@@ -66,10 +66,13 @@ export interface SnapshotJob {
 
 type OnDefragmented = (failure: string | undefined) => void;
 type OnHashed = (hash: number) => void;
+type OnDatabaseHashed = (hash: number, revision: number) => void;
 
 interface Hashing {
   readonly job: number;
-  readonly callers: readonly OnHashed[];
+  readonly callers: readonly OnDatabaseHashed[];
+  /** The revision of `pinned`. */
+  revision: number;
   /** Undefined until everything is committed. */
   pinned: PinnedRoot | undefined;
 }
@@ -77,6 +80,8 @@ interface Hashing {
 /** The parts of the member that the jobs need. */
 export interface StorageJobsContext {
   readonly backend: Backend;
+  /** The revision in the committed root. */
+  readonly committedRevision: number;
   readonly nowMs: number;
   readonly commands: StorageCommand[];
   /** Called if a snapshot takes long. */
@@ -91,7 +96,7 @@ export class StorageJobs {
   private lastJob = 0;
   private hashing: Hashing | undefined;
   /** Callers that wait for the next hash. */
-  private hashesNext: OnHashed[] = [];
+  private hashesNext: OnDatabaseHashed[] = [];
   private readonly recordHashes = new Map<number, OnHashed>();
   private readonly snapshots = new Map<number, Snapshot>();
   private defragmentation: { readonly job: number; readonly onEnd: readonly OnDefragmented[] } | undefined;
@@ -104,18 +109,24 @@ export class StorageJobs {
    * Computes the hash of everything that is applied now, or later. Concurrent callers share the
    * next run: each reads the whole database.
    */
-  hash(onHash: OnHashed): void {
+  hash(onHash: OnDatabaseHashed): void {
     this.hashesNext.push(onHash);
     if (this.hashing === undefined) this.beginHash();
   }
 
   private beginHash(): void {
-    const { backend, commands } = this.context;
-    const hashing: Hashing = { job: ++this.lastJob, callers: this.hashesNext, pinned: undefined };
+    const { commands } = this.context;
+    const hashing: Hashing = {
+      job: ++this.lastJob,
+      callers: this.hashesNext,
+      revision: 0,
+      pinned: undefined,
+    };
     this.hashing = hashing;
     this.hashesNext = [];
     this.context.whenAllIsCommitted(() => {
-      hashing.pinned = backend.pinCommitted();
+      hashing.pinned = this.context.backend.pinCommitted();
+      hashing.revision = this.context.committedRevision;
       commands.push({ kind: "hash", job: hashing.job, root: plainRoot(hashing.pinned) });
     });
   }
@@ -176,7 +187,7 @@ export class StorageJobs {
     done.pinned?.release();
     this.hashing = undefined;
     if (this.hashesNext.length > 0) this.beginHash();
-    for (const onHash of done.callers) onHash(hash);
+    for (const onHash of done.callers) onHash(hash, done.revision);
   }
 
   /** The snapshot may have ended since the request. */

@@ -26,10 +26,17 @@ const CHANGES_MAX = 4096;
 const OVERHEAD_BYTES = 64;
 
 export class AttachedKeys {
-  private readonly keys = new SortedKeys();
   private keysBytes = 0;
   private listed: readonly string[] | undefined;
   private history: History | undefined;
+
+  constructor(private readonly keys = new SortedKeys()) {}
+
+  copy(): AttachedKeys {
+    const copy = new AttachedKeys(this.keys.copy());
+    copy.keysBytes = this.keysBytes;
+    return copy;
+  }
 
   get size(): number {
     return this.keys.size;

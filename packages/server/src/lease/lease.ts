@@ -30,7 +30,7 @@ export interface Lease {
   /** The lease's places in the heaps. See `DeadlineHeap` on how they follow its deadline. */
   expiry: Deadline<Lease> | undefined;
   checkpointing: Deadline<Lease> | undefined;
-  /** Created with the first key. */
+  /** Undefined without keys. It can show part of a write, so queries ask `Attachments`. */
   keys: AttachedKeys | undefined;
 }
 

@@ -224,14 +224,15 @@ test("a key is attached to one lease, and a detached key is no longer listed", (
   lessor.invariants();
 });
 
-test("the keys of an ending lease are detached once", () => {
+test("the keys of an ending lease stay attached until it is removed", () => {
   const { lessor } = lessorWith();
   lessor.grant(1n, 10, 0);
-  assert.deepEqual(lessor.takeKeys(1n), []);
   for (const key of ["b", "a", "c"]) lessor.attach(1n, keyBytes(key));
   lessor.detach(1n, keyBytes("c"));
   assert.deepEqual(lessor.takeKeys(1n), ["a", "b"]);
   lessor.detach(1n, keyBytes("a"));
+  assert.deepEqual(lessor.keysOf(1n), ["a", "b"]);
+  lessor.remove(1n);
   assert.deepEqual(lessor.keysOf(1n), []);
   assert.equal(lessor.takeKeys(2n), undefined);
 });

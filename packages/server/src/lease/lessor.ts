@@ -17,7 +17,8 @@
 
 import { assert, ClientIdMap, DeadlineHeap, keyString, SlicedSort } from "@etcd-ts/base";
 import { ERRORS, type Status } from "@etcd-ts/proto";
-import { AttachedKeys } from "./attached-keys.ts";
+import type { AttachedKeys } from "./attached-keys.ts";
+import { Attachments } from "./attachments.ts";
 import { type Lease, type LeaseRecord, newLease, remainingSecondsOf } from "./lease.ts";
 import { LeaseCheckpoints } from "./lease-checkpoints.ts";
 
@@ -81,6 +82,9 @@ export type RemovalWaiter = (gone: boolean) => void;
 
 export class Lessor {
   private readonly leases = new ClientIdMap<Lease>();
+  private readonly attachments = new Attachments();
+  /** The lease whose keys are being deleted. They stay attached until it is removed. */
+  private ending: Lease | undefined;
   private expiries = new DeadlineHeap<Lease>();
   /** Checkpoints that the leader must write. */
   readonly checkpoints: LeaseCheckpoints;
@@ -123,13 +127,14 @@ export class Lessor {
   }
 
   /**
-   * Removes the lease. Its keys must have been deleted, and so detached, before. Returns false if
-   * the lease does not exist.
+   * Removes the lease. Its keys must have been taken and deleted before. Returns false if the lease
+   * does not exist.
    */
   remove(id: bigint): boolean {
     const lease = this.leases.get(id);
     if (lease === undefined) return false;
-    assert(lease.keys === undefined || lease.keys.size === 0, "a lease is removed after its keys");
+    assert(lease.keys === undefined || lease === this.ending, "a lease is removed after its keys");
+    this.ending = undefined;
     this.leases.delete(id);
     this.unschedule(lease);
     this.storage.deleteLease(id);
@@ -150,27 +155,34 @@ export class Lessor {
     if (this.primary) this.checkpoints.schedule(lease);
   }
 
+  /** Queries see no key attached or detached from now on until {@link endWrite}. */
+  beginWrite(): void {
+    this.attachments.beginWrite();
+  }
+
+  endWrite(): void {
+    this.attachments.endWrite();
+  }
+
   attach(id: bigint, key: Uint8Array): void {
     const lease = this.leases.get(id);
     assert(lease !== undefined, "a key is attached to a lease that exists");
-    lease.keys ??= new AttachedKeys();
-    lease.keys.add(keyString(key));
+    this.attachments.change(lease, keyString(key), true);
   }
 
   detach(id: bigint, key: Uint8Array): void {
-    this.leases.get(id)?.keys?.delete(keyString(key));
+    const lease = this.leases.get(id);
+    if (lease !== undefined && lease !== this.ending) this.attachments.change(lease, keyString(key), false);
   }
 
   /**
-   * Detaches and returns the keys of a lease that ends. Undefined if the lease does
-   * not exist.
+   * Returns the keys of a lease that ends, which the caller deletes before {@link remove}.
+   * Undefined if the lease does not exist.
    */
   takeKeys(id: bigint): readonly string[] | undefined {
-    const lease = this.leases.get(id);
-    if (lease === undefined) return undefined;
-    const keys = lease.keys?.list() ?? NO_KEYS;
-    lease.keys = undefined;
-    return keys;
+    assert(this.ending === undefined, "leases end one at a time");
+    this.ending = this.leases.get(id);
+    return this.ending && this.keysOf(id);
   }
 
   // ---- queries ----------------------------------------------------------------------------------
@@ -188,9 +200,10 @@ export class Lessor {
     return this.attachedTo(id)?.list() ?? NO_KEYS;
   }
 
-  /** Undefined if the lease does not exist or never had a key. */
+  /** Undefined if the lease does not exist or has no key. */
   attachedTo(id: bigint): Pick<AttachedKeys, "size" | "list" | "areWithin"> | undefined {
-    return this.leases.get(id)?.keys;
+    const lease = this.leases.get(id);
+    return lease && this.attachments.keysOf(lease);
   }
 
   /**

@@ -22,6 +22,13 @@ export class SortedKeys {
   size = 0;
   private chunks: string[][] = [];
 
+  copy(): SortedKeys {
+    const copy = new SortedKeys();
+    copy.size = this.size;
+    copy.chunks = this.chunks.map((chunk) => chunk.slice());
+    return copy;
+  }
+
   /** Returns false if the key was there before. */
   add(key: string): boolean {
     // Most leases have one key, and a literal has no spare capacity.

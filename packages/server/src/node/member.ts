@@ -199,6 +199,9 @@ export class Member implements RaftSink, StateContext {
       get backend() {
         return member.backend;
       },
+      get committedRevision() {
+        return member.committed.revision;
+      },
       get nowMs() {
         return member.nowMs;
       },

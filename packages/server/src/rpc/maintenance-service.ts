@@ -120,12 +120,11 @@ function alarmName(type: number): string {
 }
 
 function onHash(member: ServedMember, call: UnaryCall): void {
-  const header = member.headers.current();
   const { metrics } = member;
   const begunAtMs = metrics.clock.nowMs();
-  member.jobs.hash((hash) => {
+  member.jobs.hash((hash, revision) => {
     metrics.hashWhole.observe((metrics.clock.nowMs() - begunAtMs) / 1000);
-    call.respond(encodeHashResponse({ header, hash }));
+    call.respond(encodeHashResponse({ header: member.headers.at(revision), hash }));
   });
 }
 
