@@ -53,7 +53,7 @@ test("--early-election=false leaves the election to the timeout", async (t) => {
   for (const { log } of await killLeader(t, ["--early-election=false"])) assert.ok(!log.includes(HINT));
 });
 
-test("a rolling restart fails no write and no readiness probe at the other members", async (t) => {
+test("a rolling restart fails no write and no health probe at the other members", async (t) => {
   const { members } = await Cluster.startIn(t, 3, { program: ours("etcd") });
   const put = { method: "POST", body: JSON.stringify({ key: btoa("k") }) };
   const failures: string[] = [];
@@ -68,7 +68,10 @@ test("a rolling restart fails no write and no readiness probe at the other membe
     };
     const clients = members
       .filter((other) => other !== member)
-      .flatMap(({ clientUrl }) => [repeat(`${clientUrl}/v3/kv/put`, put), repeat(`${clientUrl}/readyz`)]);
+      .flatMap(({ clientUrl }) => [
+        repeat(`${clientUrl}/v3/kv/put`, put),
+        ...["health", "livez", "readyz"].map((path) => repeat(`${clientUrl}/${path}`)),
+      ]);
     await member.stop();
     await member.start();
     isRestarting = false;

@@ -14,6 +14,18 @@ export interface HealthCounters {
   failures: number;
 }
 
+interface ProbeClient {
+  /** Undefined once the client has disconnected. */
+  readonly exchange: Exchange | undefined;
+}
+
+/**
+ * A member has no leader for a moment during a leadership transfer. The wait for the next one ends
+ * well within a probe's usual timeout of one second.
+ */
+const LEADER_POLL_MS = 25;
+const LEADER_POLLS_MAX = 20;
+
 const ALARM_NONE = 0;
 const ALARM_NAMES: Readonly<Record<number, string>> = { 1: "NOSPACE", 2: "CORRUPT" };
 
@@ -34,12 +46,22 @@ export class HealthEndpoint {
       this.log.warn(HERE, "serving /health false due to an alarm", { alarm: text });
       return this.fail(exchange, `ALARM ${alarm.name}`);
     }
-    if (!serializable && !member.hasLeader) {
-      this.log.warn(HERE, "serving /health false; no leader");
-      return this.fail(exchange, "RAFT NO LEADER");
-    }
     const client = whileConnected(exchange);
-    probe(this.handle, !serializable, (error) => {
+    if (serializable) this.read(client, false);
+    else this.awaitLeader(client, LEADER_POLLS_MAX);
+  }
+
+  private awaitLeader(client: ProbeClient, pollsLeft: number): void {
+    if (this.handle.view.hasLeader) return this.read(client, true);
+    if (pollsLeft === 0 || client.exchange === undefined) {
+      this.log.warn(HERE, "serving /health false; no leader");
+      return this.fail(client.exchange, "RAFT NO LEADER");
+    }
+    setTimeout(() => this.awaitLeader(client, pollsLeft - 1), LEADER_POLL_MS).unref();
+  }
+
+  private read(client: ProbeClient, linearizable: boolean): void {
+    probe(this.handle, linearizable, (error) => {
       if (error === undefined) this.succeed(client.exchange);
       else {
         this.log.warn(HERE, "serving /health false; Range fails", { error: error.message });
@@ -66,7 +88,7 @@ export class HealthEndpoint {
  * Without a quorum, a probe waits for seconds. It must not retain a request that was reset, because
  * that no longer counts toward the memory budget.
  */
-export function whileConnected(exchange: Exchange): { readonly exchange: Exchange | undefined } {
+export function whileConnected(exchange: Exchange): ProbeClient {
   const client: { exchange: Exchange | undefined } = { exchange };
   exchange.onDisconnect = () => {
     client.exchange = undefined;
