@@ -19,6 +19,7 @@ import {
   type StoredRecord,
 } from "@etcd-ts/sim";
 import { eventually } from "./cluster.ts";
+import { checkAppliedOnce } from "./counters.ts";
 import type { Machine } from "./machine.ts";
 
 const MARKER = utf8Bytes("marker");
@@ -73,6 +74,7 @@ export async function checkHistory(machines: readonly Machine[], history: Histor
     ...checkNoGap(records),
     ...ranges.flatMap(({ kvs }, i) => checkFinalKeys(machines[i]!.host.name, kvs, records)),
     ...checkDurability(history, records),
+    ...checkAppliedOnce(history, records),
     ...checkAtomicity(history, records, GROUP_KEYS),
     ...checkLinearizability(history, records),
     ...checkTransactions(history, records),

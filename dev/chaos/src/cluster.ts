@@ -94,6 +94,17 @@ export class ChaosCluster {
     return [leader, ...this.machines.filter((machine) => machine !== leader)];
   }
 
+  /** Transfers the leadership to a member that runs `program`, unless such a member has it. */
+  async makeLeader(program: string): Promise<void> {
+    await eventually(`make ${program} lead`, async () => {
+      const [leader, ...followers] = await this.byRole();
+      if (leader.program === program) return true;
+      const targetId = followers.find((follower) => follower.program === program)!.id;
+      await leader.root.call(MaintenanceService.methods.moveLeader, { targetId });
+      return false;
+    });
+  }
+
   /** The term of a cluster that has recovered. */
   async term(): Promise<number> {
     const { root } = this.machines[0]!;

@@ -97,7 +97,11 @@ export async function attempt<T>(call: Promise<T>): Promise<T | undefined> {
   try {
     return await call;
   } catch (error) {
-    if (error instanceof Error && "details" in error) return undefined;
+    if (isGrpcError(error)) return undefined;
     throw error;
   }
+}
+
+export function isGrpcError(error: unknown): error is ServiceError {
+  return error instanceof Error && "details" in error;
 }

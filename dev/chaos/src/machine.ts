@@ -32,6 +32,8 @@ export class Machine {
   id = 0n;
   /** Whether the member has a reason to exit: its disk is full, or it is leaving or joining. */
   mayExit = false;
+  /** Rises whenever the process is paused, is told to stop, or ends. */
+  interruptions = 0;
   private readonly onCrash: MachineOptions["onCrash"];
   private readonly logFile: string;
   private stopping: Promise<unknown> | undefined;
@@ -80,12 +82,14 @@ export class Machine {
     if (member.isRunning || this.stopping !== undefined) return;
     member.launch(program);
     void member.ended().then(({ code, signal }) => {
+      this.interruptions++;
       if (this.stopping !== undefined || this.mayExit) return;
       this.onCrash(`${member.name} (${program}) exited with ${code ?? signal}:\n${member.log.slice(-2000)}`);
     });
   }
 
   async stop(signal: "SIGKILL" | "SIGTERM" = "SIGKILL"): Promise<void> {
+    this.interruptions++;
     if (this.member.isRunning) this.stopping ??= this.member.stop(signal);
     await this.stopping;
     this.stopping = undefined;
@@ -102,6 +106,7 @@ export class Machine {
 
   pause(): Undo {
     const signal = (name: NodeJS.Signals) => this.member.isRunning && process.kill(this.member.pid, name);
+    this.interruptions++;
     signal("SIGSTOP");
     return () => signal("SIGCONT");
   }

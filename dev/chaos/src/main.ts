@@ -21,6 +21,7 @@ checks its history. Needs Linux, root, ip, nft, dnsmasq and strace.
                    ${Object.keys(PATHS).join(", ")}
   --members N      3 (default) or 5
   --programs LIST  ours (default), upstream, or paths; ours,upstream is mixed
+  --leader NAME    the one of the programs that leads when a round begins
   --minutes N      default 5; each fault is injected at least once
   --seed N         determines the faults
   --restores N     back up to S3, which has outages; finally destroy all members,
@@ -70,6 +71,7 @@ function readOptions() {
         paths: { type: "string" },
         members: { type: "string", default: "3" },
         programs: { type: "string", default: "ours" },
+        leader: { type: "string" },
         minutes: { type: "string", default: "5" },
         seed: { type: "string", default: String(Date.now() % 1_000_000) },
         restores: { type: "string", default: "0" },
@@ -98,8 +100,12 @@ function readOptions() {
     if (paths.includes("upstream-proxy")) pathOf("upstream");
     const files = values.programs.split(",").map(pathOf);
     const programs = Array.from({ length: members }, (_, i) => files[i % files.length]!);
+    const leader = values.leader === undefined ? undefined : pathOf(values.leader);
+    if (leader !== undefined && !programs.includes(leader)) fail("--leader must be one of --programs");
+    if (leader !== undefined && workload !== "requests") fail("--leader needs --workload requests");
     return {
       workload,
+      leader,
       paths,
       programs,
       faults,

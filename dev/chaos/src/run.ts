@@ -22,6 +22,8 @@ export interface ChaosOptions extends Omit<ClusterOptions, "env" | "onCrash"> {
   readonly durationMs: number;
   /** Keys of `FAULTS`. */
   readonly faults: readonly string[];
+  /** The executable that leads at the start of each round. Undefined: any. */
+  readonly leader: string | undefined;
   /** How many revisions are restored from a continuous backup at the end. 0 runs without one. */
   readonly restores: number;
   readonly print: (line: string) => void;
@@ -72,6 +74,8 @@ export async function runChaos(options: ChaosOptions): Promise<string[]> {
     const endMs = performance.now() + options.durationMs;
     for (const names of schedule(faults, random)) {
       if (performance.now() > endMs && rounds.length >= faults.length) break;
+      if (options.leader !== undefined) await cluster.makeLeader(options.leader);
+      const failedBefore = workload.failedCalls.failed;
       const markerRevision = await writeMarker(cluster.machines[0]!);
       print(`${new Date().toISOString()} ${names.join(" + ")}`);
       const [termBefore, hintsBefore] = [await cluster.term(), cluster.hintCount()];
@@ -87,9 +91,10 @@ export async function runChaos(options: ChaosOptions): Promise<string[]> {
       const outageMs = workload.takeLongestOutageMs();
       const terms = (await cluster.term()) - termBefore;
       const hints = cluster.hintCount() - hintsBefore;
+      const failed = workload.failedCalls.failed - failedBefore;
       rounds.push({ names, outageMs, recoveryMs, terms });
       print(
-        `  outage ${seconds(outageMs)}, all members serve after ${seconds(recoveryMs)}, ${hints} hints, ${terms} new terms`,
+        `  outage ${seconds(outageMs)}, all members serve after ${seconds(recoveryMs)}, ${hints} hints, ${terms} new terms, ${failed} failed calls`,
       );
     }
     if (violations.length === 0) {
@@ -110,6 +115,7 @@ export async function runChaos(options: ChaosOptions): Promise<string[]> {
   );
   print(`${rounds.flatMap(({ names }) => names).length} faults in ${rounds.length} rounds`);
   print(`${rounds.reduce((sum, { terms }) => sum + terms, 0)} new terms`);
+  print(workload.failedCalls.describe());
   print(`outage per round: ${distribution(rounds.map(({ outageMs }) => outageMs))}`);
   print(`recovery per round: ${distribution(rounds.map(({ recoveryMs }) => recoveryMs))}`);
   return violations;

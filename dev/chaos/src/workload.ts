@@ -25,6 +25,8 @@ import {
 } from "@etcd-ts/sim";
 import { eventually, USER_KEYS } from "./cluster.ts";
 import { attempt } from "./connection.ts";
+import { comparedIncrement, unconditionalIncrement } from "./counters.ts";
+import { FailedCalls } from "./failed-calls.ts";
 import type { Machine } from "./machine.ts";
 
 const CLIENTS_PER_MEMBER = 2;
@@ -33,11 +35,15 @@ const WATCHERS = 3;
 const KEPT_TTL_SECONDS = 30;
 const KEPT_LEASES = 5;
 const ABANDONED_TTL_SECONDS = 3;
-/** Longer than a pause, so that a deposed leader gets the chance to serve a stale read. */
-const READ_TIMEOUT_MS = 15_000;
+/**
+ * Longer than a member's request timeout, so that a failure is the member's. Also longer than a
+ * pause, so that a deposed leader gets the chance to serve a stale read.
+ */
+const LONG_TIMEOUT_MS = 15_000;
 
 export class Workload {
   readonly history = new History();
+  readonly failedCalls = new FailedCalls();
   /** When the latest acknowledged put was sent. */
   lastPutSentAtMs = 0;
   private lastPutAcknowledgedAtMs = performance.now();
@@ -55,6 +61,7 @@ export class Workload {
     for (const machine of this.machines) {
       for (let i = 0; i < CLIENTS_PER_MEMBER; i++) this.startClient(machine, `${machine.host.name}.${i}`);
       this.startProbe(machine);
+      this.startCounters(machine);
     }
     for (let i = 0; i < KEPT_LEASES; i++) this.clients.push(this.keepLeaseAlive());
     this.repeat(500, () => this.abandonLease());
@@ -85,7 +92,7 @@ export class Workload {
       const result = await this.execute(
         machine,
         operation,
-        operation.kind === "get" ? READ_TIMEOUT_MS : 3000,
+        operation.kind === "get" ? LONG_TIMEOUT_MS : 3000,
       );
       if (result?.txn !== undefined) operations.onTxnOutcome(result.txn);
     });
@@ -100,15 +107,30 @@ export class Workload {
       const value = `${machine.host.name}.${++count}`;
       void this.execute(machine, { kind: "put", key: "probe", value });
       if (count % 3 === 0)
-        void this.execute(machine, { kind: "get", key: "probe", atRevision: 0 }, READ_TIMEOUT_MS);
+        void this.execute(machine, { kind: "get", key: "probe", atRevision: 0 }, LONG_TIMEOUT_MS);
     });
   }
 
-  private async execute({ user }: Machine, operation: Operation, timeoutMs = 3000) {
+  /** Pauses little, so that increments are in flight when the leader changes. */
+  private startCounters(machine: Machine): void {
+    let count = 0;
+    let known: string | undefined;
+    const tag = () => `${machine.host.name}.${++count}`;
+    this.repeat(20, async () => {
+      const increments = [comparedIncrement(tag(), known), unconditionalIncrement(tag())];
+      const [compared] = await Promise.all(
+        increments.map((it) => this.execute(machine, it, LONG_TIMEOUT_MS)),
+      );
+      if (compared !== undefined) known = compared.txn!.results.at(-1) as string | undefined;
+    });
+  }
+
+  private async execute(machine: Machine, operation: Operation, timeoutMs = 3000) {
     const sentAtMs = performance.now();
     const entry = this.history.invoke(operation, sentAtMs);
     const { method, request, decode } = requestOf(operation);
-    const response = await attempt(user.call(method, request as object, timeoutMs));
+    const call = machine.user.call(method, request as object, timeoutMs);
+    const response = await attempt(this.failedCalls.count(machine, call));
     if (response === undefined) return undefined;
     const result = { atMs: performance.now(), ...decode(response) };
     this.history.acknowledge(entry, result);

@@ -26,7 +26,7 @@ import { ACTIVITIES, ApplicationHistory, type Period, type Progress } from "./hi
 import { Observer } from "./observer.ts";
 import { PATHS } from "./paths.ts";
 
-export interface ApplicationOptions extends Omit<ChaosOptions, "restores"> {
+export interface ApplicationOptions extends Omit<ChaosOptions, "restores" | "leader"> {
   /** Keys of `PATHS`. */
   readonly paths: readonly string[];
 }
