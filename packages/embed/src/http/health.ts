@@ -5,7 +5,7 @@
 
 import { HERE, type Logger } from "@etcd-ts/base";
 import { type Exchange, PLAIN_TEXT, type RequestUrl, respondWithError } from "@etcd-ts/http";
-import { ERRORS, type Status } from "@etcd-ts/proto";
+import type { Status } from "@etcd-ts/proto";
 import { type MemberHandle, type MemberView, ProbeRead } from "@etcd-ts/server";
 
 /** Number of responses since the start. */
@@ -96,15 +96,12 @@ export function whileConnected(exchange: Exchange): ProbeClient {
   return client;
 }
 
-/** A read that a change of leader interrupts says nothing about health, and is repeated once. */
 export function probe(
   handle: MemberHandle,
   linearizable: boolean,
   onEnd: (error: Status | undefined) => void,
 ): void {
-  const read = (then: typeof onEnd) =>
-    handle.submit((member) => member.read(new ProbeRead(member, linearizable, then)));
-  read((error) => (error === ERRORS.leaderChanged ? read(onEnd) : onEnd(error)));
+  handle.submit((member) => member.read(new ProbeRead(member, linearizable, onEnd)));
 }
 
 interface ActiveAlarm {
