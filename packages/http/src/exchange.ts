@@ -57,6 +57,8 @@ export interface Exchange {
    */
   onDrain: () => void;
   readonly gone: boolean;
+  /** An HTTP/1 client has closed its sending side. It has left, or it still waits for the response. */
+  readonly isHalfClosed?: boolean;
   /**
    * Set by a handler whose response continues until the client leaves. A stop does not wait for
    * such a response, but ends it.

@@ -46,6 +46,10 @@ export class Http1Exchange implements Exchange {
     return this.peer.tls;
   }
 
+  get isHalfClosed(): boolean {
+    return this.request.socket.readableEnded;
+  }
+
   get gone(): boolean {
     return this.request.gone;
   }

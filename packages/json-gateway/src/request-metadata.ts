@@ -59,10 +59,11 @@ export function callContext(exchange: Exchange, { query }: RequestUrl): ContextO
 /** The origin of a gateway call. Its memory is charged to the client's connection. */
 export function originOf(
   context: CallContext,
-  { peer, account }: Pick<Exchange, "peer" | "account">,
+  client: Pick<Exchange, "peer" | "account" | "isHalfClosed">,
 ): CallOrigin {
+  const { peer, account } = client;
   const hold = (bytes: number) => (bytes < 0 ? account.release(-bytes) : account.hold(bytes));
-  return { ...context, peer: withoutCertificate(peer), hold };
+  return { ...context, peer: withoutCertificate(peer), hold, isDetached: () => client.isHalfClosed === true };
 }
 
 function addField(fields: string[], name: string, value: string): Status | undefined {

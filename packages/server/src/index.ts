@@ -57,7 +57,13 @@ export { TurnLoop } from "./node/turn-loop.ts";
 export { InternalProposal, type Proposal } from "./proposal/proposal.ts";
 export { BarrierRead, type Read, type ReadProgress } from "./read/read.ts";
 export { addMethods, type MethodRow, unary } from "./rpc/admission.ts";
-export { authorize, type CalledBy, isAuthenticatedCall, whenCancelled } from "./rpc/authorization.ts";
+export {
+  adminError,
+  authorize,
+  type CalledBy,
+  isAuthenticatedCall,
+  whenCancelled,
+} from "./rpc/authorization.ts";
 export { HashKvRead } from "./rpc/hash-kv-read.ts";
 export { type RenewalResult, renewLease } from "./rpc/lease-renewal.ts";
 export { runDefragmentation } from "./rpc/maintenance-service.ts";

@@ -4,10 +4,19 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { utf8Bytes } from "@etcd-ts/base";
 import { IS_LONG } from "@etcd-ts/base/testing";
-import { LocalUnaryCall } from "@etcd-ts/grpc";
-import { createPutRequest, ERRORS, KVService, MessageType, type Status } from "@etcd-ts/proto";
-import { addMember } from "@etcd-ts/server";
-import { asRoot, send } from "../workload/endpoint.ts";
+import {
+  AuthService,
+  ClusterService,
+  createPutRequest,
+  ERRORS,
+  KVService,
+  LockService,
+  MessageType,
+  type Method,
+  type Status,
+} from "@etcd-ts/proto";
+import { type Outcome, unaryOperation } from "@etcd-ts/server";
+import { asRoot, LoggedInClient, send } from "../workload/endpoint.ts";
 import type { Operation } from "../workload/history.ts";
 import type { ClusterPlan } from "./cluster-plan.ts";
 import { runLeaderChanges } from "./run-leader-changes.ts";
@@ -38,6 +47,29 @@ function begin(member: ClusterMember, operation: Operation, origin = asRoot()) {
   };
   send(member.simulated, operation, onResult, origin);
   return () => outcome;
+}
+
+/** Like {@link begin}, for any unary method. The call can be canceled. */
+function beginCall<Request, Response>(
+  member: ClusterMember,
+  method: Method<Request, Response>,
+  request: Request,
+  origin = asRoot(),
+) {
+  let outcome: Outcome<Response> | undefined;
+  let cancel = () => {};
+  member.simulated.dispatch((_, router) => {
+    cancel = unaryOperation(
+      router,
+      origin,
+      method,
+      request,
+    )((settled) => {
+      outcome = settled;
+    });
+  });
+  const result = () => outcome && (outcome.ok ? "ok" : outcome.error);
+  return Object.assign(result, { cancel: () => member.simulated.dispatch(cancel) });
 }
 
 function outcomeOf(script: ScriptedCluster, call: ReturnType<typeof begin>) {
@@ -125,13 +157,10 @@ test("a lost write fails instead of overwriting a later write of its connection,
 
 test("a canceled write gets no new attempt", () => {
   const { script, leader, follower, revision } = started();
-  const { path, request } = KVService.methods.put;
   leader.process.pause();
-  follower.simulated.dispatch((_, router) => {
-    const call = new LocalUnaryCall(router, path, asRoot(), () => assert.fail("the call has ended"));
-    call.start(Buffer.from(request.encode(createPutRequest({ key: utf8Bytes("k") }))));
-    script.scheduler.after(5, () => call.cancel());
-  });
+  const call = beginCall(follower, KVService.methods.put, createPutRequest({ key: utf8Bytes("k") }));
+  script.pass(5);
+  call.cancel();
   script.pass(10);
   leader.kill();
   assert.equal(outcomeOf(script, begin(follower, { ...PUT, key: "other" })), "ok");
@@ -163,21 +192,81 @@ test("the request timeout of a repeated write counts from its arrival", () => {
   assert.deepEqual([script.observer.attempts.repeated, call()], [1, ERRORS.timeout]);
 });
 
-test("a change of the membership that a killed leader took with it is applied once by its successor", () => {
-  const { script, leader, follower } = started({ strictReconfigCheck: false });
-  let outcome: Status | number | undefined;
+test("a write whose client may have left gets no new attempt", () => {
+  const { script, leader, follower, revision } = started();
   leader.process.pause();
-  follower.simulated.dispatch((member) =>
-    addMember(member, ["http://added:2380"], true, {
-      gone: false,
-      onApplied: (members) => (outcome = members.length),
-      onRejected: (error) => (outcome = error),
-    }),
+  const call = begin(follower, PUT, { ...asRoot(), isDetached: () => true });
+  assert.deepEqual([outcomeOf(script, call), revision()], [ERRORS.timeoutDueToLeaderFail, 1]);
+});
+
+for (const stage of ["joins", "waits"]) {
+  test(`a Lock call that is canceled while it ${stage} does not take the lock from its client's next call`, () => {
+    const { script, cluster, leader, follower, other } = started();
+    const { lock, unlock } = LockService.methods;
+    const name = utf8Bytes("l");
+    for (const id of [1n, 2n]) outcomeOf(script, begin(leader, { kind: "grant", id, ttlSeconds: 600 }));
+    outcomeOf(script, beginCall(leader, lock, { name, lease: 2n }));
+    if (stage === "joins") leader.process.pause();
+    const first = beginCall(follower, lock, { name, lease: 1n });
+    script.pass(50);
+    leader.process.pause();
+    first.cancel();
+    script.pass(5);
+    // The first call's member learns of the new term only after the second call has the lock.
+    cluster.isolate(follower);
+    leader.kill();
+    leader.boot();
+    script.until(() => cluster.leader !== undefined);
+    outcomeOf(script, beginCall(other, unlock, { key: utf8Bytes("l/2") }));
+    assert.equal(outcomeOf(script, beginCall(other, lock, { name, lease: 1n })), "ok");
+    cluster.network.heal();
+    const rival = beginCall(other, lock, { name, lease: 2n });
+    script.pass(2 * ELECTION_MS);
+    assert.equal(rival(), undefined);
+  });
+}
+
+const learnerAt = (host: string) => ({ peerUrls: [`http://${host}:2380`], isLearner: true });
+
+test("changes of the membership that a killed leader took with it are each applied once", () => {
+  const { script, leader, follower, other } = started({ strictReconfigCheck: false, maxLearners: 2 });
+  leader.process.pause();
+  const calls = [follower, other].map((at) =>
+    beginCall(at, ClusterService.methods.memberAdd, learnerAt(`new-${at.name}`)),
   );
   script.pass(10);
   leader.kill();
-  script.until(() => outcome !== undefined);
-  assert.equal(outcome, 4);
+  assert.deepEqual(
+    calls.map((call) => outcomeOf(script, call)),
+    ["ok", "ok"],
+  );
+  assert.equal(follower.simulated.member!.membership.list().length, 5);
+});
+
+test("a lost change of the membership is rejected if its user is no administrator any more", () => {
+  const { script, cluster, leader, follower, other } = started({ strictReconfigCheck: false });
+  const steps: Operation[] = [
+    ...["root", "eve"].map((user) => ({ kind: "add-user", user }) as const),
+    ...["root", "eve"].map((user) => ({ kind: "grant-role", user, role: "root" }) as const),
+    { kind: "enable-auth" },
+  ];
+  for (const step of steps) assert.equal(outcomeOf(script, begin(leader, step)), "ok");
+  const eve = new LoggedInClient("eve", leader.simulated);
+  eve.logIn(() => {});
+  script.until(() => eve.isReady);
+  const { raft } = leader.simulated.member!;
+  const { propose } = raft;
+  raft.propose = (entries) => {
+    raft.propose = propose;
+    cluster.isolate(leader);
+    return propose.call(raft, entries);
+  };
+  const call = beginCall(leader, ClusterService.methods.memberAdd, learnerAt("new"), eve.origin);
+  script.until(() => [follower, other].some(({ simulated }) => simulated.member!.leadership.isReady));
+  const revocation = { name: "eve", role: "root" };
+  assert.equal(outcomeOf(script, beginCall(other, AuthService.methods.userRevokeRole, revocation)), "ok");
+  cluster.network.heal();
+  assert.equal(outcomeOf(script, call), ERRORS.permissionDenied);
 });
 
 test("a follower that still hears its leader does not hold writes after one connection has broken", () => {

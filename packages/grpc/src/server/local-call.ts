@@ -34,6 +34,8 @@ export interface CallOrigin {
   readonly timeoutMs?: number | undefined;
   /** Charges memory that the handler holds to the client. A negative number releases it. */
   hold?(bytes: number): void;
+  /** Returns the call's `detached`. Default: false. */
+  isDetached?(): boolean;
   /** Set to the user name when the handler has identified the caller. */
   caller?: string;
 }
@@ -92,6 +94,10 @@ abstract class LocalCall {
     this.timer = limited ? setTimeout(() => this.onDeadline(), Math.min(timeoutMs, TIMER_MS_MAX)) : undefined;
     this.counters.started++;
     this.startedAtMs = this.counters.times?.begin() ?? 0;
+  }
+
+  get detached(): boolean {
+    return this.origin.isDetached?.() ?? false;
   }
 
   get caller(): string {

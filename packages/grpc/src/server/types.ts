@@ -68,6 +68,8 @@ export interface Call {
   readonly deadline: number;
   /** The client does not wait any more. Never true after a response. */
   readonly cancelled: boolean;
+  /** The client may have left without cancelling the call. Only an in-process call can tell. */
+  readonly detached?: boolean;
   /** Completed, failed or cancelled. */
   readonly finished: boolean;
   /** For the service: any data of this call. */

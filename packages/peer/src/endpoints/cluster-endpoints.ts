@@ -8,6 +8,7 @@ import type { Routes } from "@etcd-ts/http";
 import { type Exchange, JSON_TYPE, only, onlyGet, respondWithError } from "@etcd-ts/http";
 import { ERRORS, type Status } from "@etcd-ts/proto";
 import {
+  adminError,
   authorize,
   encodeMemberRecord,
   HashKvRead,
@@ -82,6 +83,7 @@ function promote(exchange: Exchange, { handle }: PeerHttpParts, text: string): v
         get gone() {
           return exchange.gone;
         },
+        checkPermission: () => adminError(member, caller),
         onApplied: (members) => exchange.respond(200, [JSON_TYPE], encodeMembers(members)),
         onRejected,
       }),

@@ -7,7 +7,6 @@ import { equalBytes, keyBytes } from "@etcd-ts/base";
 import {
   type CampaignRequest,
   type CampaignResponse,
-  CompareResult,
   createCampaignResponse,
   createLeaderKey,
   createLeaderResponse,
@@ -60,7 +59,7 @@ export function* campaign(client: LocalClient, request: CampaignRequest): Proced
     stays = true;
     return createCampaignResponse({ header, leader });
   } finally {
-    if (!stays) client.begin(client.txn(leaving(key, revision)));
+    if (!stays) client.cleanUp(leaving(key, revision));
   }
 }
 
@@ -77,7 +76,7 @@ export function* proclaim(
 function* proclaimAs(client: LocalClient, leader: LeaderKey, value: Uint8Array): Procedure<ResponseHeader> {
   const { key, rev, lease } = leader;
   const request = createTxnRequest({
-    compare: [creation(key, CompareResult.EQUAL, rev)],
+    compare: [creation(key, rev)],
     success: [{ case: "requestPut", value: createPutRequest({ key, value, lease }) }],
   });
   const { succeeded, header } = yield* result(client.txn(request));

@@ -56,36 +56,22 @@ export function internalRouter(member: ServedMember): Router {
 
 export class LocalClient {
   private readonly origin: CallOrigin;
-  private readonly outer: Pick<Call, "caller">;
-  private readonly needsLogin: boolean;
 
   constructor(
-    private readonly member: ServedMember,
     private readonly router: Router,
-    outer: Pick<Call, "metadata" | "peer" | "caller" | "hold">,
+    outer: Pick<Call, "metadata" | "peer" | "caller" | "hold" | "detached">,
   ) {
     const { metadata, peer } = outer;
     const fields = CREDENTIALS.flatMap((name) => (metadata.has(name) ? [name, metadata.get(name)!] : []));
-    this.outer = outer;
-    this.needsLogin = member.auth.enabled;
     this.origin = {
       metadata: new LocalMetadata(fields),
       peer,
       hold: (bytes) => outer.hold(bytes),
+      isDetached: () => outer.detached === true,
       set caller(user: string) {
         outer.caller = user;
       },
     };
-  }
-
-  /** No response so far can have contained a newer revision. */
-  get revision(): number {
-    return this.member.store.currentRevision;
-  }
-
-  /** Whether none of its requests can have been proposed, because no user was identified. */
-  get isAnonymous(): boolean {
-    return this.needsLogin && this.member.auth.enabled && this.outer.caller === "";
   }
 
   range(request: RangeRequest): Operation<RangeResponse> {
@@ -108,9 +94,14 @@ export class LocalClient {
     });
   }
 
-  /** Starts an operation and ignores its result. */
-  begin(operation: Operation<unknown>): void {
-    operation(() => {});
+  /**
+   * Starts a txn that cleans up after the outer call, and ignores its result. If it is lost, it is
+   * not repeated: the client may have called again since.
+   */
+  cleanUp(request: TxnRequest): void {
+    const { metadata, peer, hold } = this.origin;
+    const origin = { metadata, peer, hold: hold!, isDetached: () => true };
+    unaryOperation(this.router, origin, KVService.methods.txn, request)(() => {});
   }
 
   /** Opens a watch. The caller must close it. */

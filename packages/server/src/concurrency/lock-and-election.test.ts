@@ -113,17 +113,6 @@ describe("a lock", () => {
     assert.deepEqual(keysUnder("l/"), []);
   });
 
-  test("a cancelled lock call with a forged token leaves no request behind", (t) => {
-    const { auth } = lone.member;
-    auth.addUser("root", new Uint8Array(0), true);
-    auth.grantRole("root", "root");
-    auth.enable();
-    client = clientOf(lone.member, { token: "aaaaaaaaaaaaaaaa.999999999" });
-    const detached = t.mock.method(client, "begin");
-    begin(lockWith(FIRST)).running.cancel();
-    assert.equal(detached.mock.callCount(), 0);
-  });
-
   test("a lock stays with its holder when a second call with the same lease is cancelled at once", () => {
     ended(lockWith(FIRST));
     const again = new Call(lockWith(FIRST));
@@ -262,7 +251,7 @@ test("a compaction does not disturb lock waiters", () => {
   const second = begin(lockWith(SECOND));
   lone.member.store.compact(lone.member.store.currentRevision);
   const other = createDeleteRangeRequest({ key: keyBytes("other") });
-  client.begin(client.deleteRange(other));
+  client.deleteRange(other)(() => {});
   lone.settle();
   ended(unlockKey("l/a"));
   assert.equal(second.outcome?.ok, true);

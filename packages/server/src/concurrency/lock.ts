@@ -39,7 +39,7 @@ export function* lock(client: LocalClient, { name, lease }: LockRequest): Proced
     held = true;
     return createLockResponse({ header, key: place.key });
   } finally {
-    if (!held) client.begin(client.txn(leaving(place.key, joined.revision)));
+    if (!held) client.cleanUp(leaving(place.key, joined.revision));
   }
 }
 

@@ -38,7 +38,7 @@ export function concurrencyMethods(context: AdmissionContext): MethodRow[] {
     unary(method, {
       access: "per-request",
       handle(member, call, request) {
-        const client = new LocalClient(member, router, call);
+        const client = new LocalClient(router, call);
         const running = new Running(begin(client, request), member, (outcome) => {
           if (outcome.ok) return call.respond(method.response.encode(outcome.value));
           context.audit?.onFailure(call, outcome.error);
@@ -58,8 +58,7 @@ export function concurrencyMethods(context: AdmissionContext): MethodRow[] {
     serverStream(election.observe, {
       access: "per-request",
       openEnded: true,
-      handle: (member, call, request) =>
-        onObserve(context, new LocalClient(member, router, call), call, request),
+      handle: (_, call, request) => onObserve(context, new LocalClient(router, call), call, request),
     }),
   ];
 }

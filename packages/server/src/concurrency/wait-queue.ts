@@ -81,7 +81,8 @@ export function* leaseOrOwn(client: LocalClient, lease: bigint): Procedure<bigin
 
 /**
  * Takes the place and writes `value`, unless an earlier call has taken it. If the call is cancelled
- * before it knows the result, it leaves the place again, but only if it has taken the place itself.
+ * before it knows the result, the key may stay, as in upstream. A deletion could not tell it from
+ * the key of the client's next call, which may hold the lock.
  */
 export function* join(
   client: LocalClient,
@@ -91,34 +92,25 @@ export function* join(
 ): Procedure<Joined> {
   const front: RequestOp = { case: "requestRange", value: frontOf(queue) };
   const request = createTxnRequest({
-    compare: [creation(key, CompareResult.EQUAL, 0)],
+    compare: [creation(key, 0)],
     success: [{ case: "requestPut", value: createPutRequest({ key, value, lease }) }, front],
     failure: [{ case: "requestRange", value: createRangeRequest({ key }) }, front],
   });
-  const { revision } = client;
-  let givenUp = true;
-  try {
-    const response = yield* result(client.txn(request));
-    givenUp = false;
-    const header = response.header!;
-    const earlier = response.succeeded ? undefined : keyValueOf(response.responses[0]!);
-    const joinedAt = earlier === undefined ? header.revision : earlier.createRevision;
-    return { header, revision: joinedAt, earlier, front: keyValueOf(response.responses[1]!) };
-  } catch (rejection) {
-    givenUp = false;
-    throw rejection;
-  } finally {
-    // Nothing cancels this request or counts its memory, so not everybody may cause one.
-    if (givenUp && !client.isAnonymous)
-      client.begin(client.txn(deletion(key, creation(key, CompareResult.GREATER, revision))));
-  }
+  const response = yield* result(client.txn(request));
+  const header = response.header!;
+  const earlier = response.succeeded ? undefined : keyValueOf(response.responses[0]!);
+  const joinedAt = earlier === undefined ? header.revision : earlier.createRevision;
+  return { header, revision: joinedAt, earlier, front: keyValueOf(response.responses[1]!) };
 }
 
 /**
  * Leaves the place that was taken at `revision`. Does nothing if the key was created again since.
  */
 export function leaving(key: Uint8Array, revision: number): TxnRequest {
-  return deletion(key, creation(key, CompareResult.EQUAL, revision));
+  return createTxnRequest({
+    compare: [creation(key, revision)],
+    success: [{ case: "requestDeleteRange", value: createDeleteRangeRequest({ key }) }],
+  });
 }
 
 /** Waits until everyone who joined before `revision` has left. */
@@ -186,21 +178,13 @@ function lastOf({ low, high }: WaitQueue, maxCreateRevision: number): RangeReque
 }
 
 /** Compares the create revision of a key. It is 0 if the key does not exist. */
-export function creation(key: Uint8Array, compared: CompareResult, createRevision: number): Compare {
+export function creation(key: Uint8Array, createRevision: number): Compare {
   return createCompare({
     key,
     target: CompareTarget.CREATE,
-    result: compared,
+    result: CompareResult.EQUAL,
     targetUnion: "createRevision",
     createRevision,
-  });
-}
-
-function deletion(key: Uint8Array, provided: Compare): TxnRequest {
-  const request = createDeleteRangeRequest({ key });
-  return createTxnRequest({
-    compare: [provided],
-    success: [{ case: "requestDeleteRange", value: request }],
   });
 }
 

@@ -141,9 +141,15 @@ export class WritePath {
   private passForwarded(): void {
     if (!this.leaderAccepts) return;
     const { raft, nowMs, requestTimeoutMs } = this.context;
-    for (const { entries, term } of this.forwarded.takeSince(nowMs - requestTimeoutMs)) {
+    for (const forwarded of this.forwarded.takeSince(nowMs - requestTimeoutMs)) {
+      const { entries, term } = forwarded;
       // The sender proposes these again, so they would be applied twice.
       if (term !== 0 && !raft.leadsIn(term)) continue;
+      // Raft would ignore a change while another is pending, and its sender would time out.
+      if (raft.hasPendingConfChange && entries.some(({ type }) => type === EntryType.ConfChange)) {
+        this.forwarded.add(forwarded);
+        continue;
+      }
       const isAdmitted = raft.isLeader ? entries.every((entry) => this.admitForwarded(entry)) : true;
       if (isAdmitted) raft.proposeForwarded(entries);
     }

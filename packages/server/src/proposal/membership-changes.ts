@@ -26,6 +26,10 @@ export interface MembershipChange {
 export interface ChangeWaiter {
   /** Whether the caller has given up. */
   readonly gone: boolean;
+  /** The caller may have left, so the change gets no second attempt. */
+  readonly detached?: boolean;
+  /** Returns an error if the caller has lost the permission since its request arrived. */
+  checkPermission?(): Status | undefined;
   /** Called with the members after the change. */
   onApplied(members: readonly MemberRecord[]): void;
   onRejected(error: Status): void;
@@ -93,8 +97,9 @@ export class MembershipChanges {
     const { inFlight } = this;
     if (inFlight === undefined || inFlight.term >= appliedTerm) return;
     this.inFlight = undefined;
-    if (inFlight.mayBeInSnapshot) inFlight.change.waiter.onRejected(ERRORS.timeoutDueToLeaderFail);
-    else this.waiting.unshift(inFlight.change);
+    const { change, mayBeInSnapshot } = inFlight;
+    if (mayBeInSnapshot || change.waiter.detached) change.waiter.onRejected(ERRORS.timeoutDueToLeaderFail);
+    else this.waiting.unshift(change);
   }
 
   /** Drops cancelled changes, and fails a change that was proposed before this time. */
@@ -116,7 +121,7 @@ export class MembershipChanges {
 
 /** Returns false, after rejecting the change, if it fails its check. */
 function admit({ check, waiter }: MembershipChange): boolean {
-  const error = check?.();
+  const error = waiter.checkPermission?.() ?? check?.();
   if (error !== undefined) waiter.onRejected(error);
   return error === undefined;
 }

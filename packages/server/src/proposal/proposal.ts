@@ -49,6 +49,8 @@ export interface Proposal {
   readonly client?: object;
   /** The caller has given up. What is not proposed by then need not be. */
   readonly gone?: boolean;
+  /** The caller may have left, and may go on to write elsewhere. It gets no second attempt. */
+  readonly detached?: boolean;
   /** Size of the response, and the error, for log lines about slow requests. */
   readonly responseBytes?: number;
   readonly rejection?: string;
@@ -78,13 +80,22 @@ export class InternalProposal<F extends RaftField = RaftField> implements Propos
   settled = false;
   applied = false;
 
-  /** `onEnd` gets undefined when the request is applied, or else the error. */
+  /** `onEnd` gets undefined when the request is applied, or else the error. `cause` waits for it. */
   constructor(
     readonly field: F,
     readonly request: RaftBodies[F],
     private readonly onEnd: (error: Status | undefined) => void,
+    private readonly cause?: { readonly cancelled: boolean; readonly detached?: boolean },
   ) {
     this.body = bodyOf(field, request);
+  }
+
+  get gone(): boolean {
+    return this.cause?.cancelled === true;
+  }
+
+  get detached(): boolean {
+    return this.cause?.detached === true;
   }
 
   /** `authRevision` must be the current revision of the auth store. */

@@ -391,6 +391,13 @@ export function authorizeChange(member: ServedMember, call: Call, then: () => vo
   else afterReadBarrier(member, call, () => authorize(member, call, "admin", then));
 }
 
+/** Returns an error unless the caller, who was authorized before, is still an administrator. */
+export function adminError(member: ServedMember, call: Credentials): Status | undefined {
+  const found = lookUpCaller(member, call, Number.NEGATIVE_INFINITY);
+  if ("user" in found) return authorizationError(member.auth, found, "admin");
+  return "code" in found ? found : ERRORS.invalidAuthToken;
+}
+
 /**
  * Calls `then` when this member knows all permissions as they were at this moment, or later: at
  * once without users. Waits while there is no leader. For watches, which keep the permissions that

@@ -21,7 +21,7 @@ import type { MemberRecord } from "../membership/member-record.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import type { ChangeWaiter } from "../proposal/membership-changes.ts";
 import { type MethodRow, unary } from "./admission.ts";
-import { readFor } from "./authorization.ts";
+import { adminError, readFor } from "./authorization.ts";
 import { ChunkedRead } from "./chunked-read.ts";
 import { addMember, promoteMember, removeMember, updateMember } from "./member-change.ts";
 import { reject } from "./unary.ts";
@@ -47,7 +47,7 @@ function peerUrlsOf(request: MemberAddRequest): string[] {
 }
 
 function onMemberAdd(member: ServedMember, call: UnaryCall, request: MemberAddRequest): void {
-  const waiter = waiterOf(call, (members) => {
+  const waiter = waiterOf(member, call, (members) => {
     const header = member.headers.at(0);
     const response = { header, member: memberMessage(added!), members: members.map(memberMessage) };
     call.respond(encodeMemberAddResponse(response));
@@ -63,7 +63,7 @@ function change<Request>(
   return unary(method, {
     access: "current-admin",
     handle(member, call, request) {
-      const waiter = waiterOf(call, (members) => call.respond(encodeMembers(member, members)));
+      const waiter = waiterOf(member, call, (members) => call.respond(encodeMembers(member, members)));
       begin(member, request, waiter, call);
     },
   });
@@ -77,7 +77,8 @@ function promote(member: ServedMember, learner: bigint, waiter: ChangeWaiter, me
       return waiter.gone;
     },
     request: { kind: "promote", learner, token },
-    runLocally: () => promoteMember(member, learner, waiter),
+    runLocally: () =>
+      promoteMember(member, learner, waiter, () => promote(member, learner, waiter, metadata)),
     onResponse(response) {
       if (response.kind === "promoted") waiter.onApplied(response.members);
       else if (response.kind === "rejected") waiter.onRejected(response.error);
@@ -88,11 +89,19 @@ function promote(member: ServedMember, learner: bigint, waiter: ChangeWaiter, me
   });
 }
 
-function waiterOf(call: UnaryCall, onApplied: (members: readonly MemberRecord[]) => void): ChangeWaiter {
+function waiterOf(
+  member: ServedMember,
+  call: UnaryCall,
+  onApplied: (members: readonly MemberRecord[]) => void,
+): ChangeWaiter {
   return {
     get gone() {
       return call.finished;
     },
+    get detached() {
+      return call.detached === true;
+    },
+    checkPermission: () => adminError(member, call),
     onApplied,
     onRejected: (error) => reject(call, error),
   };

@@ -57,7 +57,7 @@ function validateTarget({ membership }: ServedMember, target: string): Status | 
 }
 
 function enable(member: ServedMember, call: UnaryCall, target: string): void {
-  setDowngrade(member, { enabled: true, ver: target }, (error) => {
+  setDowngrade(member, call, { enabled: true, ver: target }, (error) => {
     if (error === undefined) respondWithVersion(member, call);
     else reject(call, error);
   });
@@ -66,16 +66,17 @@ function enable(member: ServedMember, call: UnaryCall, target: string): void {
 /** The call succeeds even if no downgrade is running, as upstream. */
 function cancel(member: ServedMember, call: UnaryCall): void {
   if (!member.membership.downgrade.enabled) return respondWithVersion(member, call);
-  setDowngrade(member, { enabled: false, ver: "" }, () => respondWithVersion(member, call));
+  setDowngrade(member, call, { enabled: false, ver: "" }, () => respondWithVersion(member, call));
 }
 
 function setDowngrade(
   member: ServedMember,
+  call: UnaryCall,
   info: { readonly enabled: boolean; readonly ver: string },
   onEnd: (error: Status | undefined) => void,
 ): void {
   const request = createDowngradeInfoSetRequest(info);
-  member.propose(new InternalProposal(RaftRequestField.downgradeInfoSet, request, onEnd));
+  member.propose(new InternalProposal(RaftRequestField.downgradeInfoSet, request, onEnd, call));
 }
 
 function respondWithVersion({ headers, membership }: ServedMember, call: UnaryCall): void {

@@ -62,14 +62,22 @@ export function updateMember(
 
 /**
  * Only the leader knows how much of the log the learner has. It counts promotions and rejections.
+ * `onNotLeader` is called instead of the caller if this member does not lead when the change is due.
  */
-export function promoteMember(member: ServedMember, id: bigint, caller: ChangeWaiter): void {
-  if (member.status.leader !== member.id) return caller.onRejected(ERRORS.notLeader);
-  const waiter = counted(member.metrics, caller);
-  const share = member.shareOfLog(id);
-  if (share === undefined) return waiter.onRejected(ERRORS.memberNotFound);
-  if (share < LEARNER_IS_READY_FROM) return waiter.onRejected(ERRORS.learnerNotReady);
-  const check = () => (member.options.strictReconfigCheck ? promotionError(viewOf(member)) : undefined);
+export function promoteMember(
+  member: ServedMember,
+  id: bigint,
+  caller: ChangeWaiter,
+  onNotLeader = () => caller.onRejected(ERRORS.notLeader),
+): void {
+  const check = () => {
+    if (member.status.leader !== member.id) return ERRORS.notLeader;
+    const share = member.shareOfLog(id);
+    if (share === undefined) return ERRORS.memberNotFound;
+    if (share < LEARNER_IS_READY_FROM) return ERRORS.learnerNotReady;
+    return member.options.strictReconfigCheck ? promotionError(viewOf(member)) : undefined;
+  };
+  const waiter = counted(member.metrics, caller, onNotLeader);
   member.changeMembership({
     type: ConfChangeType.AddNode,
     nodeId: id,
@@ -79,17 +87,22 @@ export function promoteMember(member: ServedMember, id: bigint, caller: ChangeWa
   });
 }
 
-function counted(metrics: ServerMetrics, waiter: ChangeWaiter): ChangeWaiter {
+function counted(metrics: ServerMetrics, waiter: ChangeWaiter, onNotLeader: () => void): ChangeWaiter {
   const failures = metrics.learnerPromotionFailures;
   return {
     get gone() {
       return waiter.gone;
     },
+    get detached() {
+      return waiter.detached === true;
+    },
+    checkPermission: () => waiter.checkPermission?.(),
     onApplied(members) {
       metrics.learnerPromotions++;
       waiter.onApplied(members);
     },
     onRejected(error) {
+      if (error === ERRORS.notLeader) return onNotLeader();
       failures.set(error.message, (failures.get(error.message) ?? 0) + 1);
       waiter.onRejected(error);
     },

@@ -67,6 +67,10 @@ export class UnaryProposal implements Proposal {
     return this.call.cancelled;
   }
 
+  get detached(): boolean {
+    return this.call.detached === true;
+  }
+
   get client(): object {
     return this.call.peer;
   }

@@ -10,5 +10,5 @@ export function callerWith(fields: Readonly<Record<string, string>> = {}) {
 }
 
 export function clientOf(member: ServedMember, fields?: Readonly<Record<string, string>>): LocalClient {
-  return new LocalClient(member, internalRouter(member), callerWith(fields));
+  return new LocalClient(internalRouter(member), callerWith(fields));
 }
