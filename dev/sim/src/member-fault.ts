@@ -42,7 +42,7 @@ export function plantInMember(bug: PlantedBug | undefined, member: Member): void
     }
     case "restart-counts-down": {
       const { promote } = lessor;
-      lessor.promote = (nowMs) => promote.call(lessor, nowMs, -FORGOTTEN_MS);
+      lessor.promote = (nowMs) => promote.call(lessor, nowMs - FORGOTTEN_MS, 0);
       return;
     }
     case "expiry-forgotten":

@@ -105,6 +105,16 @@ export type ClusterBug =
   | "never-retried"
   /** A former leader forwards proposals of its term to its successor. */
   | "proposal-term-ignored"
+  /** A new leader ends that extension without a response from every voter. */
+  | "former-leader-presumed-stopped"
+  /** A new leader keeps that extension although every voter has responded. */
+  | "former-leader-never-stops"
+  /** Leases expire while their renewals wait. */
+  | "expiry-before-renewal"
+  /** After a false hint, a member takes the next one before abandoned leases have ended. */
+  | "false-hint-forgotten"
+  /** A member follows the old leader again between its pre-vote and the vote request. */
+  | "old-leader-followed"
   /** A watch that starts at a future revision gets the newest event again. */
   | "future-watch-too-early"
   /** A client that waits for a lock does not see who joined the line before it. */
@@ -128,6 +138,11 @@ export const CLUSTER_BUGS: readonly ClusterBug[] = [
   "retried-last",
   "never-retried",
   "proposal-term-ignored",
+  "former-leader-presumed-stopped",
+  "former-leader-never-stops",
+  "expiry-before-renewal",
+  "false-hint-forgotten",
+  "old-leader-followed",
   "future-watch-too-early",
   "line-ignored",
   "permissions-ignored",

@@ -68,7 +68,8 @@ export function plantInClusterMember(bug: PlantedBug | undefined, name: string, 
       const { lessor } = member;
       const { promote } = lessor;
       const isOnce = bug === "lease-extended-once";
-      lessor.promote = (nowMs, extendMs) => promote.call(lessor, nowMs, extendMs / (isOnce ? 2 : 1), isOnce);
+      lessor.promote = (nowMs, extendMs) =>
+        isOnce ? promote.call(lessor, nowMs, extendMs, extendMs) : promote.call(lessor, nowMs, 2 * extendMs);
       return;
     }
     case "retried-early":
@@ -90,6 +91,19 @@ export function plantInClusterMember(bug: PlantedBug | undefined, name: string, 
     }
     case "proposal-term-ignored":
       member.onForwarded = (entries) => member.writes.addForwarded(entries, 0);
+      return;
+    case "former-leader-presumed-stopped":
+    case "former-leader-never-stops":
+      member.raft.hasRespondedInTerm = () => bug === "former-leader-presumed-stopped";
+      return;
+    case "expiry-before-renewal":
+      Object.defineProperty(member.expiryClock, "timeMs", { get: () => member.nowMs, set() {} });
+      return;
+    case "false-hint-forgotten":
+      Object.defineProperty(member.lessor, "lifetimeMsMax", { value: 0 });
+      return;
+    case "old-leader-followed":
+      member.raft.isUpToDate = () => false;
       return;
     case "future-watch-too-early": {
       const { watches } = member;

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { SeededRandom } from "@etcd-ts/base";
 import { IS_LONG } from "@etcd-ts/base/testing";
 import { MessageType } from "@etcd-ts/proto";
-import { runFailover } from "./run-failover.ts";
+import { KINDS, runFailover } from "./run-failover.ts";
 import { ScriptedCluster } from "./scripted-cluster.ts";
 import type { ClusterMember } from "./simulated-cluster.ts";
 
@@ -236,22 +236,46 @@ test("flapping hints make a follower forget its leader once, and cause no electi
 });
 
 test("restarts and true, false or flapping hints end no lease early and lose no write", () => {
-  for (let seed = 1; seed <= (IS_LONG ? 40 : 8); seed++)
+  for (let seed = 1; seed <= (IS_LONG ? 5 : 1) * KINDS.length; seed++)
     assert.deepEqual(runFailover(seed).faults, [], `npm run sim -- failovers --seed ${seed}`);
 });
 
 test("responses that reach a rejected leader late do not make it renew leases for too long", () => {
   for (const seed of [7, 63])
-    assert.deepEqual(runFailover(seed), { kind: "rejected with late responses", faults: [] });
+    assert.deepEqual(runFailover(seed, undefined, "rejected with late responses").faults, []);
 });
 
-for (const bug of ["lease-extended-once", "lease-extension-dropped"] as const) {
-  test(`the lease checker catches a planted ${bug} after a false hint`, () => {
-    // These seeds select the fault "rejected".
-    const faults = [1, 9, 17].flatMap((seed) => runFailover(seed, bug).faults);
-    assert.match(faults.join(), /lease \d was lost .+ ms before its time/);
+for (const [bug, kind, fault] of [
+  ["lease-extended-once", "rejected", /before its time/],
+  ["lease-extension-dropped", "rejected", /before its time/],
+  ["former-leader-presumed-stopped", "rejected", /before its time/],
+  ["former-leader-never-stops", "transferred", /outlived its time/],
+  ["expiry-before-renewal", "paused", /lost to the expiry/],
+  ["false-hint-forgotten", "rejected repeatedly", /outlived its time/],
+  ["old-leader-followed", "rejected briefly", /left the election to the timers/],
+] as const) {
+  test(`the scene "${kind}" catches a planted ${bug}`, () => {
+    const seeds = Array.from({ length: 30 }, (_, i) => i + 1);
+    assert.ok(seeds.some((seed) => fault.test(runFailover(seed, bug, kind).faults.join())));
   });
 }
+
+for (const [downMs, isEarly] of [
+  [ELECTION_MS, false],
+  [3 * ELECTION_MS, true],
+] as const)
+  test(`after a leader was down for ${downMs} ms, the next election is ${isEarly ? "early" : "left to the timers"}`, () => {
+    const { script, cluster, leader } = started(3);
+    leader.kill();
+    script.pass(downMs);
+    leader.boot();
+    script.pass(ELECTION_MS);
+    script.leader.kill();
+    script.pass(ELECTION_MS / 2);
+    assert.equal(cluster.leader !== undefined, isEarly);
+    script.pass(2 * ELECTION_MS);
+    assert.notEqual(cluster.leader?.name, undefined);
+  });
 
 for (const members of [3, 5]) {
   test(`${members} members with slow disks do not split the vote when the leader is killed under load`, () => {

@@ -1,34 +1,25 @@
 /**
  * A short run about a restart, or one hint that the leader has ended, true or false. It aims at
  * what a run with all faults rarely reaches: a lease is renewed at the old leader for as long as
- * that one acknowledges it, and then abandoned.
+ * that one acknowledges it, and then abandoned. Other seeds select one of `availability-scenes.ts`.
  */
 
-import { errorStack, type Random, SeededRandom } from "@etcd-ts/base";
+import { errorStack, SeededRandom } from "@etcd-ts/base";
 import { checkLeases } from "../checkers/leases.ts";
 import type { PlantedBug } from "../planted-bugs.ts";
 import { renew } from "../workload/endpoint.ts";
-import type { LeaseHistory } from "../workload/history.ts";
+import { AVAILABILITY_SCENES, ELECTION_MS, grant, HEARTBEAT_MS, type Scene } from "./availability-scenes.ts";
 import { ScriptedCluster } from "./scripted-cluster.ts";
-import type { ClusterMember } from "./simulated-cluster.ts";
 import { CALM } from "./simulated-network.ts";
 
+export type FailoverKind = keyof typeof FAULTS | keyof typeof AVAILABILITY_SCENES;
+
 export interface FailoverResult {
-  readonly kind: keyof typeof FAULTS;
+  readonly kind: FailoverKind;
   /** What the checkers found. */
   readonly faults: readonly string[];
 }
 
-interface Scene {
-  readonly script: ScriptedCluster;
-  readonly random: Random;
-  readonly leader: ClusterMember;
-  readonly followers: readonly ClusterMember[];
-}
-
-const HEARTBEAT_MS = 100;
-const ELECTION_MS = 1000;
-const TTL_SECONDS = 2;
 const STEP_MS = 50;
 /** The lease rule allows for this delay of a follower's response. */
 const RESPONSE_DELAY_MS = ELECTION_MS / 2;
@@ -67,27 +58,47 @@ const FAULTS = {
     if (atMs === STEP_MS) cluster.reject(leader, followers);
   },
 };
-const KINDS = Object.keys(FAULTS) as (keyof typeof FAULTS)[];
+export const KINDS = Object.keys({ ...FAULTS, ...AVAILABILITY_SCENES }) as FailoverKind[];
 const HARMLESS: typeof KINDS = ["rejected by one", "false hints at one", "followers restarted"];
 
-export function runFailover(seed: number, bug?: PlantedBug): FailoverResult {
+export function runFailover(
+  seed: number,
+  bug?: PlantedBug,
+  kind = KINDS[seed % KINDS.length]!,
+): FailoverResult {
   const random = new SeededRandom(seed);
-  const kind = KINDS[seed % KINDS.length]!;
-  const settings = { heartbeatMs: HEARTBEAT_MS, electionMs: ELECTION_MS, earlyElection: true };
+  const hasCheckpoints = kind === "paused" && random.below(2) === 0;
+  const leaseCheckpointIntervalMs = hasCheckpoints ? 500 : undefined;
+  const settings = {
+    heartbeatMs: HEARTBEAT_MS,
+    electionMs: ELECTION_MS,
+    earlyElection: true,
+    leaseCheckpointIntervalMs,
+  };
   const conditions = { ...CALM, delayMsSpread: 1 + random.below(20) };
   try {
     const script = new ScriptedCluster(seed, { members: 3 + random.below(3), settings, conditions }, bug);
     const { leader } = script;
     const followers = script.cluster.members.filter((member) => member !== leader);
-    return { kind, faults: play(kind, { script, random, leader, followers }) };
+    const scene = { script, random, leader, followers, hasCheckpoints };
+    const faults = isFault(kind) ? play(kind, scene) : AVAILABILITY_SCENES[kind](scene);
+    // The checkers read the records of one member, which may have been cut off.
+    const applied = () =>
+      script.cluster.running.map(({ simulated }) => simulated.member!.status.appliedIndex);
+    script.until(() => new Set(applied()).size === 1);
+    return { kind, faults: [...faults, ...checkLeases(script.history, [], 0), ...script.verify()] };
   } catch (error) {
     return { kind, faults: [errorStack(error)] };
   }
 }
 
+function isFault(kind: FailoverKind): kind is keyof typeof FAULTS {
+  return kind in FAULTS;
+}
+
 function play(kind: keyof typeof FAULTS, scene: Scene): readonly string[] {
   const { script, random, leader, followers } = scene;
-  const { cluster, history, observer, scheduler } = script;
+  const { cluster, observer, scheduler } = script;
   const leases = [grant(scene, 1n), grant(scene, 2n)] as const;
   script.pass(random.below(ELECTION_MS));
   const { terms } = observer.leaders;
@@ -109,20 +120,6 @@ function play(kind: keyof typeof FAULTS, scene: Scene): readonly string[] {
         lease.lostAtMs ??= scheduler.nowMs;
     return leases.every(({ lostAtMs }) => lostAtMs !== undefined);
   });
-  // The checkers read the records of one member, which may have been cut off.
-  const applied = () => cluster.running.map(({ simulated }) => simulated.member!.status.appliedIndex);
-  script.until(() => new Set(applied()).size === 1);
   const isDisrupted = HARMLESS.includes(kind) && observer.leaders.terms !== terms;
-  return [
-    ...(isDisrupted ? ["a harmless fault caused an election"] : []),
-    ...checkLeases(history, [], 0),
-    ...script.verify(),
-  ];
-}
-
-function grant({ script, leader }: Scene, id: bigint): LeaseHistory {
-  const lease = script.history.lease(id, TTL_SECONDS, [script.scheduler.nowMs]);
-  script.until(script.invoke(leader, { kind: "grant", id, ttlSeconds: TTL_SECONDS }));
-  script.untilEqual();
-  return lease;
+  return isDisrupted ? ["a harmless fault caused an election"] : [];
 }

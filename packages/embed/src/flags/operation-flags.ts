@@ -85,7 +85,7 @@ export const OWN_FLAGS = {
   "early-election": flag(
     BOOL,
     true,
-    "Do not wait for the election timeout when the leader refuses connections or all members have just started; a new leader then extends leases by two timeouts instead of one. Requires --pre-vote.",
+    "Do not wait for the election timeout when the leader refuses connections or all members have just started; until every voter has responded, a new leader extends leases by two timeouts instead of one. Requires --pre-vote.",
   ),
   "auto-defrag": flag(
     BOOL,

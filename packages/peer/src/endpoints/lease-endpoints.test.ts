@@ -26,6 +26,7 @@ function firstStep({ isCertain = true, appliedIndex = 9, exists = true }): strin
   const steps: string[] = [];
   const member = {
     leadership: { isCertain },
+    expiryClock: { delay: () => ({ end() {} }) },
     status: { appliedIndex, committedIndex: 9 },
     lessor: { status: () => (exists ? {} : undefined), renew: () => steps.push("renewal") },
     metrics: { leasesRenewed: 0 },

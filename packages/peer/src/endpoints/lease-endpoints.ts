@@ -28,19 +28,8 @@ const NOT_CAUGHT_UP = "waiting for node to catch up its applied index has timed 
 const SLICE_KEYS = 2000;
 
 export function addLeaseEndpoints(routes: Routes, parts: PeerHttpParts): void {
-  routes.add(
-    "/leases",
-    leaseHandler(parts, decodeLeaseKeepAliveRequest, ({ id }) => id, renew),
-  );
-  routes.add(
-    "/leases/internal",
-    leaseHandler(
-      parts,
-      decodeLeaseInternalRequest,
-      (request) => request.leaseTimeToLiveRequest?.id ?? 0n,
-      serveTimeToLive,
-    ),
-  );
+  routes.add("/leases", leaseHandler(parts, decodeLeaseKeepAliveRequest, renew));
+  routes.add("/leases/internal", leaseHandler(parts, decodeLeaseInternalRequest, timeToLive));
 }
 
 type Responder<R> = (exchange: Exchange, member: ServedMember, request: R) => void;
@@ -49,7 +38,6 @@ type Responder<R> = (exchange: Exchange, member: ServedMember, request: R) => vo
 function leaseHandler<R>(
   { handle }: PeerHttpParts,
   decode: (bytes: Uint8Array) => R,
-  leaseOf: (request: R) => bigint,
   respond: Responder<R>,
 ): Handler {
   return (exchange) => {
@@ -60,19 +48,18 @@ function leaseHandler<R>(
       if (request === undefined) return respondWithError(exchange, 400, "error unmarshalling request");
       // These requests do not name the cluster.
       exchange.peer.gate?.open();
-      const onApplied = (error: Status | undefined) => {
-        if (error !== undefined) respondWithError(exchange, 408, NOT_CAUGHT_UP);
-        else handle.submit((member) => respond(exchange, member, request));
-      };
-      // The member's time, on which its certainty depends, is exact only at the end of a turn.
-      handle.submit((member) =>
-        member.atTurnEnd(() => {
-          if (isCurrent(member, leaseOf(request))) onApplied(undefined);
-          else member.read(new BarrierRead(onApplied));
-        }),
-      );
+      handle.submit((member) => respond(exchange, member, request));
     });
   };
+}
+
+/** Calls `then` when everything that is committed now is applied, or with an error. */
+function whenCurrent(member: ServedMember, lease: bigint, then: (error: Status | undefined) => void): void {
+  // The member's time, on which its certainty depends, is exact only at the end of a turn.
+  member.atTurnEnd(() => {
+    if (isCurrent(member, lease)) then(undefined);
+    else member.read(new BarrierRead(then));
+  });
 }
 
 /**
@@ -94,22 +81,41 @@ function decoded<R>(decode: (bytes: Uint8Array) => R, body: Uint8Array): R | und
 }
 
 function renew(exchange: Exchange, member: ServedMember, { id }: { id: bigint }): void {
-  renewLease(member, id, (outcome) => {
-    if (outcome.error === undefined)
-      exchange.respond(
-        200,
-        PROTOBUF,
-        encodeLeaseKeepAliveResponse({ header: undefined, id, ttl: outcome.ttlSeconds }),
-      );
-    else if (outcome.error === ERRORS.leaseNotFound) respondWithError(exchange, 404, "lease not found");
-    else respondWithError(exchange, 400, "not a primary lessor");
+  const delay = member.expiryClock.delay();
+  whenCurrent(member, id, (error) => {
+    if (error !== undefined) {
+      delay.end();
+      return respondWithError(exchange, 408, NOT_CAUGHT_UP);
+    }
+    renewLease(member, id, (outcome) => {
+      delay.end();
+      if (outcome.error === undefined)
+        exchange.respond(
+          200,
+          PROTOBUF,
+          encodeLeaseKeepAliveResponse({ header: undefined, id, ttl: outcome.ttlSeconds }),
+        );
+      else if (outcome.error === ERRORS.leaseNotFound) respondWithError(exchange, 404, "lease not found");
+      else respondWithError(exchange, 400, "not a primary lessor");
+    });
+  });
+}
+
+function timeToLive(
+  exchange: Exchange,
+  member: ServedMember,
+  { leaseTimeToLiveRequest: request }: { leaseTimeToLiveRequest: LeaseTimeToLiveRequest | undefined },
+): void {
+  whenCurrent(member, request?.id ?? 0n, (error) => {
+    if (error === undefined) serveTimeToLive(exchange, member, request);
+    else respondWithError(exchange, 408, NOT_CAUGHT_UP);
   });
 }
 
 function serveTimeToLive(
   exchange: Exchange,
   member: ServedMember,
-  { leaseTimeToLiveRequest: request }: { leaseTimeToLiveRequest: LeaseTimeToLiveRequest | undefined },
+  request: LeaseTimeToLiveRequest | undefined,
 ): void {
   // If the request is empty, upstream never responds (known bugs).
   if (request === undefined) return respondWithError(exchange, 400, "error unmarshalling request");

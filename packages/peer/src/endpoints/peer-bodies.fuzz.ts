@@ -75,6 +75,7 @@ function partsFor(path: string, passed: Passed): PeerHttpParts {
   const member = {
     id: MEMBER,
     leadership: { isCertain: false },
+    expiryClock: { delay: () => ({ end() {} }) },
     atTurnEnd: (then: () => void) => then(),
     read: () => {
       passed.read = true;

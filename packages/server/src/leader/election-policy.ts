@@ -10,7 +10,6 @@
  */
 
 import { type Message, MessageType } from "@etcd-ts/proto";
-import type { MemberLogger } from "../log/member-logger.ts";
 import { EarlyElection, type EarlyElectionContext } from "./early-election.ts";
 import { InitialElection, type InitialElectionContext } from "./initial-election.ts";
 
@@ -20,7 +19,6 @@ const TICK_ADVANCE_MS = 5000;
 type ElectionContext = EarlyElectionContext &
   InitialElectionContext & {
     readonly isOnlyVoter: boolean;
-    readonly memberLogger: MemberLogger;
     readonly raft: { advanceTo(ticks: number): void; pump(): void };
     readonly reachable: { readonly count: number };
   };
@@ -55,10 +53,11 @@ export class ElectionPolicy {
     this.early.onSynced();
   }
 
-  /** Passes a peer's message to raft, unless it is a pre-vote that the policy consumes or drops. */
+  /** Passes a peer's message to raft, unless the policy consumes or drops it. */
   step(message: Message): void {
+    this.early.onContact(message.from);
     if (message.type === MessageType.PreVoteResp) return this.initial.onPreVoteResponse(message);
-    if (message.type !== MessageType.PreVote) return this.context.raft.step(message);
+    if (message.type !== MessageType.PreVote) return this.early.step(message);
     // The initial election only observes the request. The early election passes it to raft.
     this.initial.onPreVote(message);
     this.early.onPreVote(message);
@@ -66,11 +65,11 @@ export class ElectionPolicy {
 
   /** Called when a peer refuses connections. Returns whether it was the leader, now forgotten. */
   onRefused(peer: bigint): boolean {
-    const { options, memberLogger } = this.context;
-    if (!options.earlyElection) return false;
-    const wasLeader = this.early.onRefused(peer);
-    if (wasLeader) memberLogger.leaderRefusesConnections(peer);
-    return wasLeader;
+    return this.context.options.earlyElection === true && this.early.onRefused(peer);
+  }
+
+  onReachable(peer: bigint): void {
+    this.early.onContact(peer);
   }
 
   /** The only voter need not wait for a timeout: it campaigns as soon as its log is applied. */

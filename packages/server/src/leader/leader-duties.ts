@@ -11,15 +11,20 @@ import type { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { Proposal } from "../proposal/proposal.ts";
 import { SERVER_VERSION } from "../version.ts";
 import { AutoCompaction, type AutoCompactionMode } from "./auto-compaction.ts";
+import type { ExpiryClock } from "./expiry-clock.ts";
+import {
+  FORMER_LEADER_ELECTION_TIMEOUTS,
+  FormerLeaders,
+  type FormerLeadersContext,
+} from "./former-leaders.ts";
 import type { Leadership } from "./leadership.ts";
 import { LeaseKeeper } from "./lease-keeper.ts";
 import type { PeerCalls } from "./peer-calls.ts";
 import { VersionMonitor } from "./version-monitor.ts";
 
-export interface DutiesContext {
-  readonly id: bigint;
-  readonly nowMs: number;
-  readonly raft: { readonly isLeader: boolean; readonly term: number };
+export interface DutiesContext extends FormerLeadersContext {
+  readonly raft: FormerLeadersContext["raft"] & { readonly isLeader: boolean; readonly term: number };
+  readonly expiryClock: ExpiryClock;
   readonly leadership: Leadership;
   readonly writes: { readonly takesMoreNow: boolean };
   /** The current state machine. */
@@ -35,7 +40,6 @@ export interface DutiesContext {
 }
 
 export interface DutiesOptions {
-  readonly electionMs: number;
   readonly earlyElection: boolean;
   readonly downgradeCheckMs: number;
   readonly autoCompaction: AutoCompactionMode;
@@ -44,6 +48,7 @@ export interface DutiesOptions {
 
 export class LeaderDuties {
   private readonly leases: LeaseKeeper;
+  private readonly formerLeaders: FormerLeaders;
   private readonly versions: VersionMonitor;
   private readonly autoCompaction: AutoCompaction;
 
@@ -58,9 +63,10 @@ export class LeaderDuties {
       },
     };
     const propose = (proposal: Proposal) => this.propose(proposal);
-    this.leases = new LeaseKeeper(lessorOwner, propose, () => {
+    this.leases = new LeaseKeeper(lessorOwner, context.expiryClock, propose, () => {
       metrics.leasesExpired++;
     });
+    this.formerLeaders = new FormerLeaders(context);
     this.versions = new VersionMonitor(
       options.downgradeCheckMs,
       (then) => {
@@ -72,16 +78,21 @@ export class LeaderDuties {
     this.autoCompaction = new AutoCompaction(options.autoCompaction, options.logger);
   }
 
+  /** Called when the first entry of a term is applied, also if this member does not lead. */
+  onNewTerm(): void {
+    this.formerLeaders.onNewTerm();
+  }
+
   /** Called when this member has applied the first entry of its term as the leader. */
   onElected(): void {
-    const { raft, state, nowMs } = this.context;
+    const { raft, state, nowMs, electionMs } = this.context;
     // A second primary lessor would revoke leases that the leader has renewed.
     assert(raft.isLeader, "only the leader's lessor is promoted");
     this.versions.restart();
-    // An old leader may renew leases for up to two election timeouts without a quorum. An ordinary
-    // election begins after the first, but an early one at once, also on another member's hint.
-    const { electionMs, earlyElection } = this.options;
-    state.lessor.promote(nowMs, earlyElection ? 2 * electionMs : electionMs, earlyElection);
+    // Upstream's extension relies on an election that begins an election timeout after the last
+    // contact. An early one begins at once, also on another member's hint.
+    const overlapMs = this.options.earlyElection ? FORMER_LEADER_ELECTION_TIMEOUTS * electionMs : 0;
+    state.lessor.promote(nowMs, electionMs, overlapMs);
   }
 
   /** Called at every heartbeat, also if this member does not lead. */
@@ -103,6 +114,7 @@ export class LeaderDuties {
     const { nowMs, leadership, state } = this.context;
     if (!leadership.isReady) return state.lessor.demote();
     state.lessor.continuePromotion();
+    if (nowMs < state.lessor.overlapEndMs && this.formerLeaders.haveStopped) state.lessor.endOverlap(nowMs);
     if (state.lessor.count > 0 && this.mayRevokeLeases) this.leases.onTurn(nowMs);
   }
 

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ERRORS, type Status } from "@etcd-ts/proto";
-import { type Read, ReadTurn } from "../read/read.ts";
 import { type ForwarderContext, LeaderForwarder, type LeaderTask } from "./leader-forwarder.ts";
 import { Leadership, type LeadershipContext } from "./leadership.ts";
 import type { PeerRequest, PeerResponse } from "./peer-calls.ts";
@@ -16,7 +15,9 @@ class Fixture implements ForwarderContext, LeadershipContext {
   leader = OWN;
   term = 1;
   isOnlyVoter = false;
-  readonly reads: Read[] = [];
+  /** The contexts of its ReadIndex requests. */
+  readonly reads: Uint8Array[] = [];
+  readonly ids = { next: () => this.reads.length, whole: BigInt };
   readonly calls: { readonly to: bigint; readonly then: (response: PeerResponse) => void }[] = [];
   readonly outcomes: string[] = [];
   readonly leadership = new Leadership(this, 100);
@@ -24,11 +25,12 @@ class Fixture implements ForwarderContext, LeadershipContext {
 
   get raft() {
     const { leader, term } = this;
-    return { leader, isLeader: leader === OWN, term, hasQuorumContact: true };
+    const readIndex = (context: Uint8Array) => this.reads.push(context);
+    return { leader, isLeader: leader === OWN, term, hasQuorumContact: true, readIndex };
   }
 
-  read(read: Read): void {
-    this.reads.push(read);
+  confirm(read: number): void {
+    this.leadership.onReadState({ index: 1, context: this.reads[read] });
   }
 
   callPeer(to: bigint, _request: PeerRequest, then: (response: PeerResponse) => void): void {
@@ -79,7 +81,7 @@ test("a leader that has stalled runs no task before a quorum has confirmed it", 
   fixture.tickAt(5001);
   fixture.tickAt(5101);
   assert.deepEqual([fixture.outcomes, fixture.reads.length], [[], 1]);
-  fixture.reads[0]!.run(new ReadTurn());
+  fixture.confirm(0);
   fixture.forwarder.onTurn();
   assert.deepEqual(fixture.outcomes, ["here"]);
 });
@@ -88,10 +90,10 @@ test("a confirmation that a leader requested before its last stall does not coun
   const fixture = leading();
   fixture.tickAt(5000);
   fixture.tickAt(10_000);
-  fixture.reads[0]!.run(new ReadTurn());
+  fixture.confirm(0);
   assert.equal(fixture.leadership.isCertain, false);
   fixture.tickAt(10_100);
-  fixture.reads[1]!.run(new ReadTurn());
+  fixture.confirm(1);
   assert.equal(fixture.leadership.isCertain, true);
 });
 
@@ -104,7 +106,7 @@ test("a leader that has stalled during its election runs no task before a quorum
   fixture.forwarder.send(fixture.task());
   fixture.tickAt(5100);
   assert.deepEqual(fixture.outcomes, []);
-  fixture.reads[0]!.run(new ReadTurn());
+  fixture.confirm(0);
   fixture.forwarder.onTurn();
   assert.deepEqual(fixture.outcomes, ["here"]);
 });
@@ -114,7 +116,6 @@ test("a deposed leader forwards the task to the new leader", () => {
   fixture.tickAt(5000);
   fixture.forwarder.send(fixture.task());
   fixture.leader = OTHER;
-  fixture.reads[0]!.fail(ERRORS.leaderChanged);
   fixture.forwarder.onTurn();
   assert.equal(fixture.calls[0]!.to, OTHER);
   fixture.calls[0]!.then({ kind: "lease-renewed", ttlSeconds: 30 });

@@ -11,17 +11,22 @@
  * such a stall the member is certain only when a majority has confirmed that it still leads.
  */
 
-import type { Read } from "../read/read.ts";
-import { BarrierRead } from "../read/read.ts";
+import { equalBytes } from "@etcd-ts/base";
+import type { ReadState } from "@etcd-ts/raft";
 
 /** If the last tick was this many ticks ago, the process has stalled. */
 const STALL_TICKS = 3;
 
 export interface LeadershipContext {
   readonly nowMs: number;
-  readonly raft: { readonly isLeader: boolean; readonly term: number; readonly hasQuorumContact: boolean };
+  readonly raft: {
+    readonly isLeader: boolean;
+    readonly term: number;
+    readonly hasQuorumContact: boolean;
+    readIndex(context: Uint8Array): void;
+  };
   readonly isOnlyVoter: boolean;
-  read(read: Read): void;
+  readonly ids: { next(): number; whole(low: number): bigint };
 }
 
 export class Leadership {
@@ -30,9 +35,8 @@ export class Leadership {
   /** The term whose first entry this member, as its leader, has applied. */
   private readyTerm = 0;
   private lastTickMs = Number.NEGATIVE_INFINITY;
-  /** The last stall, until a majority has confirmed that this member leads. */
-  private stall: { readonly term: number } | undefined;
-  private isConfirming = false;
+  /** The last stall, until a majority has responded to the ReadIndex request with this context. */
+  private stall: { readonly term: number; request?: Uint8Array } | undefined;
 
   constructor(context: LeadershipContext, tickMs: number) {
     this.context = context;
@@ -66,18 +70,24 @@ export class Leadership {
   onTick(nowMs: number): void {
     if (nowMs - this.lastTickMs > this.stallMs) this.stall = { term: this.context.raft.term };
     this.lastTickMs = nowMs;
-    if (this.needsConfirmation && !this.isConfirming && this.isReady) this.confirm();
+    if (this.needsConfirmation && this.isReady) this.stall!.request ??= this.requestConfirmation();
   }
 
-  private confirm(): void {
-    const { stall } = this;
-    this.isConfirming = true;
-    this.context.read(
-      new BarrierRead((error) => {
-        this.isConfirming = false;
-        // After another stall, the responses can be older than a successor.
-        if (error === undefined && this.stall === stall) this.stall = undefined;
-      }),
-    );
+  /**
+   * A read would also wait until all committed entries are applied, which can take longer than a
+   * lease lives. Raft keeps its leader's request for the whole term, so it is sent only once.
+   */
+  private requestConfirmation(): Uint8Array {
+    const { ids, raft } = this.context;
+    const request = Buffer.alloc(8);
+    request.writeBigUInt64BE(ids.whole(ids.next()));
+    raft.readIndex(request);
+    return request;
+  }
+
+  /** The response to a request from before the last stall can be older than a successor. */
+  onReadState({ context }: ReadState): void {
+    const request = this.stall?.request;
+    if (request !== undefined && equalBytes(request, context!)) this.stall = undefined;
   }
 }

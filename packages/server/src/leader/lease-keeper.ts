@@ -7,6 +7,7 @@
 import { createLeaseCheckpointRequest, createLeaseRevokeRequest, RaftRequestField } from "@etcd-ts/proto";
 import type { Lessor } from "../lease/lessor.ts";
 import { InternalProposal, type Proposal } from "../proposal/proposal.ts";
+import type { ExpiryClock } from "./expiry-clock.ts";
 import { RevocationPace } from "./revocation-pace.ts";
 
 /** How many leases one checkpoint entry may contain, and the pause before the next entry. */
@@ -23,6 +24,7 @@ export class LeaseKeeper {
   /** `onExpired` is called for each revoked lease. */
   constructor(
     private readonly state: { readonly lessor: Lessor },
+    private readonly clock: ExpiryClock,
     private readonly propose: (proposal: Proposal) => void,
     private readonly onExpired: () => void,
   ) {}
@@ -30,19 +32,25 @@ export class LeaseKeeper {
   /** Called each turn while this member leads and has applied all entries of earlier terms. */
   onTurn(nowMs: number): void {
     this.nowMs = nowMs;
-    if (this.state.lessor.nextExpiryMs() <= nowMs) this.revokeExpired();
+    if (this.state.lessor.nextExpiryMs() <= this.clock.timeMs) this.revokeExpired();
     if (this.nextCheckpointMs() <= nowMs) this.checkpoint();
   }
 
   /** Returns when the next turn is needed, or Infinity if only an event can make work due. */
   nextWakeMs(): number {
+    return Math.min(this.nextRevocationMs(), this.nextCheckpointMs());
+  }
+
+  private nextRevocationMs(): number {
+    const { clock } = this;
     const expiryMs = this.state.lessor.nextExpiryMs();
-    const revocationMs = expiryMs > this.nowMs ? expiryMs : this.pace.readyAtMs;
-    return Math.min(revocationMs, this.nextCheckpointMs());
+    if (expiryMs <= clock.timeMs) return this.pace.readyAtMs;
+    // The next tick looks at a deadline that waits for renewals.
+    return clock.isBehind && expiryMs <= this.nowMs ? Number.POSITIVE_INFINITY : expiryMs;
   }
 
   private revokeExpired(): void {
-    const expired = this.state.lessor.takeExpired(this.nowMs, this.pace.limit(this.nowMs));
+    const expired = this.state.lessor.takeExpired(this.nowMs, this.pace.limit(this.nowMs), this.clock.timeMs);
     this.pace.use(expired.length);
     for (const id of expired) {
       const request = createLeaseRevokeRequest({ id });

@@ -17,7 +17,12 @@ export class LeaseCheckpoints {
   /** Counts the calls that took checkpoints. */
   private taken = 0;
 
-  constructor(leases: ClientIdMap<Lease>, intervalMs = Number.POSITIVE_INFINITY) {
+  /** `deadlineOf` includes the time that a former leader may have acknowledged. */
+  constructor(
+    leases: ClientIdMap<Lease>,
+    private readonly deadlineOf: (lease: Lease) => number,
+    intervalMs = Number.POSITIVE_INFINITY,
+  ) {
     this.leases = leases;
     this.intervalMs = intervalMs;
   }
@@ -85,7 +90,8 @@ export class LeaseCheckpoints {
    * The lease can be renewed only after this checkpoint was cleared, even before the log has it.
    */
   private take(lease: Lease, nowMs: number): LeaseRecord {
-    const { id, ttlSeconds, expiresAtMs } = lease;
+    const { id, ttlSeconds } = lease;
+    const expiresAtMs = this.deadlineOf(lease);
     // The checkpoint would set the TTL of a lease that was granted again, or that another leader
     // renews.
     assert(lease.expiry !== undefined, "only a lease with a deadline gets a checkpoint");

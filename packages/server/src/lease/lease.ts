@@ -16,10 +16,15 @@ export interface Lease {
   /** The last checkpoint recorded this. It is 0 if there was none, and the whole TTL remains. */
   remainingTtlSeconds: number;
   /**
-   * When the lease expires unless it is renewed. This field and the next four are valid only while
+   * When the lease expires unless it is renewed. This field and the next five are valid only while
    * `expiry` is in the primary's heap.
    */
   expiresAtMs: number;
+  /**
+   * The lease also lives until this long after the last time at which a former leader can have
+   * renewed it. 0 if it was granted after the promotion.
+   */
+  inheritedSeconds: number;
   /** The primary has proposed the revocation, so the lease can no longer be renewed. */
   revoking: boolean;
   /**
@@ -40,6 +45,7 @@ export function newLease(id: bigint, ttlSeconds: number, remainingTtlSeconds: nu
     ttlSeconds,
     remainingTtlSeconds,
     expiresAtMs: Number.POSITIVE_INFINITY,
+    inheritedSeconds: 0,
     revoking: false,
     lastCheckpoint: 0,
     expiry: undefined,

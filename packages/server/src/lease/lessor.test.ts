@@ -157,15 +157,32 @@ test("a renewal resets the expiry to the TTL, dropping a new primary's extension
   lessor.invariants();
 });
 
-test("a renewal leaves a kept extension to the leases from before the promotion only", () => {
+test("a former leader's overlap outlasts a renewal, for the leases from before the promotion only", () => {
   const { lessor } = lessorWith();
   lessor.grant(1n, 10, 0);
-  lessor.promote(0, 5000, true);
+  lessor.promote(0, 1000, 5000);
   lessor.grant(2n, 10, 500);
   for (const id of [1n, 2n]) lessor.renew(id, 1000);
   assert.deepEqual(lessor.takeExpired(14_999, 2), [2n]);
   lessor.remove(2n);
   assert.deepEqual(lessor.takeExpired(15_000, 2), [1n]);
+});
+
+test("a lease lives for its TTL after the end of a former leader's overlap", () => {
+  const { lessor } = lessorWith();
+  lessor.grant(1n, 10, 0);
+  lessor.promote(0, 1000, 5000);
+  lessor.endOverlap(3000);
+  assert.deepEqual([lessor.takeExpired(12_999, 1), lessor.takeExpired(13_000, 1)], [[], [1n]]);
+});
+
+test("the bound of the leases' lifetime follows the longest TTL that exists", () => {
+  const { lessor } = lessorWith();
+  lessor.grant(1n, 10, 0);
+  lessor.grant(2n, 3600, 0);
+  assert.equal(Math.floor(lessor.lifetimeMsMax / 1000), 4096);
+  lessor.remove(2n);
+  assert.equal(Math.floor(lessor.lifetimeMsMax / 1000), 16);
 });
 
 test("leases that are granted and revoked leak no state", () => {

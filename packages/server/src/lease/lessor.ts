@@ -91,10 +91,10 @@ export class Lessor {
   private primary = false;
   /** The primary has counted the remaining TTLs from this time since its promotion. */
   private startMs = 0;
-  /**
-   * On the primary: no renewal of a lease from before the promotion counts from an earlier time.
-   */
-  private renewalMsMin = 0;
+  /** On the primary: a former leader may renew leases until this time. */
+  overlapEndMs = 0;
+  /** Element `i` counts the leases whose TTL in seconds is at most 2^i, and more than half that. */
+  private readonly countsByTtl = new Uint32Array(ttlClassOf(LEASE_TTL_SECONDS_MAX) + 1);
   /** The rest of the promotion, while some leases have no deadline yet. */
   private promotion: Generator<void> | undefined;
   private readonly removalWaiters = new ClientIdMap<RemovalWaiter[]>();
@@ -103,7 +103,11 @@ export class Lessor {
     private readonly storage: LeaseStorage,
     private readonly options: LessorOptions,
   ) {
-    this.checkpoints = new LeaseCheckpoints(this.leases, options.checkpointIntervalMs);
+    this.checkpoints = new LeaseCheckpoints(
+      this.leases,
+      (lease) => this.withOverlap(lease),
+      options.checkpointIntervalMs,
+    );
   }
 
   // ---- the replicated half ----------------------------------------------------------------------
@@ -113,6 +117,7 @@ export class Lessor {
     assert(!this.primary, "leases are restored before they get deadlines");
     const ttlSeconds = Math.max(record.ttlSeconds, this.options.ttlSecondsMin);
     this.leases.set(record.id, newLease(record.id, ttlSeconds, record.remainingTtlSeconds));
+    this.countsByTtl[ttlClassOf(ttlSeconds)]!++;
   }
 
   grant(id: bigint, ttlSecondsWanted: number, nowMs: number): GrantResult {
@@ -121,8 +126,9 @@ export class Lessor {
     const ttlSeconds = Math.max(ttlSecondsWanted, this.options.ttlSecondsMin);
     const lease = newLease(id, ttlSeconds, 0);
     this.leases.set(id, lease);
+    this.countsByTtl[ttlClassOf(ttlSeconds)]!++;
     this.storage.putLease({ id, ttlSeconds, remainingTtlSeconds: 0 });
-    if (this.primary) this.schedule(lease, nowMs + ttlSeconds * 1000);
+    if (this.primary) this.schedule(lease, nowMs + ttlSeconds * 1000, 0);
     return { ok: true, ttlSeconds };
   }
 
@@ -136,6 +142,7 @@ export class Lessor {
     assert(lease.keys === undefined || lease === this.ending, "a lease is removed after its keys");
     this.ending = undefined;
     this.leases.delete(id);
+    this.countsByTtl[ttlClassOf(lease.ttlSeconds)]!--;
     this.unschedule(lease);
     this.storage.deleteLease(id);
     this.notifyRemoved(id);
@@ -147,7 +154,8 @@ export class Lessor {
     const lease = this.leases.get(id);
     if (lease === undefined) return;
     // A checkpoint does not move the deadline, so the promotion must not see the new value.
-    if (this.primary && !this.isScheduled(lease)) this.schedule(lease, this.deadlineOf(lease));
+    if (this.primary && !this.isScheduled(lease))
+      this.schedule(lease, this.startMs + remainingSecondsOf(lease) * 1000);
     lease.remainingTtlSeconds = remainingTtlSeconds;
     if (this.options.persistsCheckpoints()) {
       this.storage.putLease({ id, ttlSeconds: lease.ttlSeconds, remainingTtlSeconds });
@@ -193,6 +201,15 @@ export class Lessor {
 
   get count(): number {
     return this.leases.size;
+  }
+
+  /**
+   * An upper bound of the time that a promotion gives any lease, without the extension. It can be
+   * twice too high, since no lease is visited.
+   */
+  get lifetimeMsMax(): number {
+    const longest = this.countsByTtl.findLastIndex((count) => count > 0);
+    return longest < 0 ? 0 : 1000 * (2 ** longest + this.count / SPREAD_PER_SECOND);
   }
 
   /** Many calls share one list, until a key is attached or detached. */
@@ -242,16 +259,23 @@ export class Lessor {
 
   /**
    * Called when this member becomes the leader. Every lease gets its remaining TTL plus `extendMs`,
-   * the time for which the former leader may still renew it. Unless `isKept`, a renewal drops that
-   * extension, as upstream. With many leases, {@link continuePromotion} does most of the work.
+   * which a renewal drops, as upstream. A former leader may still renew it for `overlapMs`, so it
+   * does not expire before its TTL has passed after that, renewed or not. With many leases,
+   * {@link continuePromotion} does most of the work.
    */
-  promote(nowMs: number, extendMs: number, isKept = false): void {
+  promote(nowMs: number, extendMs: number, overlapMs = 0): void {
     this.demote();
     this.primary = true;
     this.startMs = nowMs + extendMs;
-    this.renewalMsMin = isKept ? this.startMs : nowMs;
+    this.overlapEndMs = nowMs + overlapMs;
     this.promotion = this.scheduleAll();
     this.continuePromotion();
+  }
+
+  /** Called when it is certain that no former leader renews leases any more. */
+  endOverlap(nowMs: number): void {
+    assert(this.primary && nowMs <= this.overlapEndMs, "an overlap ends on the primary, and only earlier");
+    this.overlapEndMs = nowMs;
   }
 
   get isPromoting(): boolean {
@@ -309,19 +333,20 @@ export class Lessor {
     for (const then of waiting) then(false);
   }
 
-  renew(id: bigint, nowMs: number): RenewResult {
+  /** The lease has expired if its deadline is not after `expiryMs`, the time of the expiry clock. */
+  renew(id: bigint, nowMs: number, expiryMs = nowMs): RenewResult {
     if (!this.primary) return "not-primary";
     const lease = this.leases.get(id);
     if (lease === undefined) return "not-found";
     if (!this.isScheduled(lease)) {
       // The promotion has not reached it, so it has not expired.
       if (lease.remainingTtlSeconds > 0) return "checkpointed";
-      this.schedule(lease, Math.max(nowMs, this.renewalMsMin) + lease.ttlSeconds * 1000);
+      this.schedule(lease, nowMs + lease.ttlSeconds * 1000);
     }
-    if (lease.expiresAtMs <= nowMs || lease.revoking) return "expired";
+    if (this.deadlineOf(lease) <= expiryMs || lease.revoking) return "expired";
     if (lease.remainingTtlSeconds > 0 || lease.lastCheckpoint > 0) return "checkpointed";
-    const ttlMs = lease.ttlSeconds * 1000;
-    lease.expiresAtMs = Math.max(nowMs + ttlMs, Math.min(lease.expiresAtMs, this.renewalMsMin + ttlMs));
+    lease.expiresAtMs = nowMs + lease.ttlSeconds * 1000;
+    if (lease.inheritedSeconds > 0) lease.inheritedSeconds = lease.ttlSeconds;
     assert(lease.expiry !== undefined, "every lease of the primary has a deadline");
     if (lease.expiry.atMs > lease.expiresAtMs) this.moveEarlier(lease);
     if (lease.checkpointing === undefined) this.checkpoints.schedule(lease);
@@ -339,14 +364,15 @@ export class Lessor {
 
   /**
    * Returns at most `limit` leases whose revocation must be proposed now. Each becomes due again
-   * after the retry time, unless it is removed.
+   * after the retry time, unless it is removed. See {@link renew} for `expiryMs`.
    */
-  takeExpired(nowMs: number, limit: number): bigint[] {
+  takeExpired(nowMs: number, limit: number, expiryMs = nowMs): bigint[] {
     const expired: bigint[] = [];
     while (expired.length < limit) {
-      const lease = this.expiries.popDue(nowMs);
+      const lease = this.expiries.popDue(expiryMs);
       if (lease === undefined) break;
-      if (lease.expiresAtMs > nowMs) {
+      lease.expiresAtMs = this.withOverlap(lease);
+      if (lease.expiresAtMs > expiryMs) {
         lease.expiry = this.expiries.push(lease.expiresAtMs, lease);
         continue;
       }
@@ -403,12 +429,21 @@ export class Lessor {
   /** If the promotion has not reached the lease, this is the earliest deadline that it can get. */
   private deadlineOf(lease: Lease): number {
     if (!this.primary) return Number.POSITIVE_INFINITY;
-    return this.isScheduled(lease) ? lease.expiresAtMs : this.startMs + remainingSecondsOf(lease) * 1000;
+    if (this.isScheduled(lease)) return this.withOverlap(lease);
+    return Math.max(this.startMs, this.overlapEndMs) + remainingSecondsOf(lease) * 1000;
   }
 
-  private schedule(lease: Lease, expiresAtMs: number): void {
+  /** The overlap is added only when a deadline is used, so that its end visits no lease. */
+  private withOverlap({ expiresAtMs, inheritedSeconds }: Lease): number {
+    return inheritedSeconds === 0
+      ? expiresAtMs
+      : Math.max(expiresAtMs, this.overlapEndMs + inheritedSeconds * 1000);
+  }
+
+  private schedule(lease: Lease, expiresAtMs: number, inheritedSeconds = remainingSecondsOf(lease)): void {
     // A second place in the heap would outlive the lease.
     assert(!this.isScheduled(lease), "a lease has one deadline");
+    lease.inheritedSeconds = inheritedSeconds;
     lease.revoking = false;
     lease.lastCheckpoint = 0;
     lease.expiresAtMs = expiresAtMs;
@@ -427,4 +462,8 @@ export class Lessor {
     lease.expiry = undefined;
     this.checkpoints.unschedule(lease);
   }
+}
+
+function ttlClassOf(ttlSeconds: number): number {
+  return Math.ceil(Math.log2(Math.max(1, ttlSeconds)));
 }

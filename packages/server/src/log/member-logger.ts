@@ -324,6 +324,18 @@ export class MemberLogger {
     });
   }
 
+  hintIgnored(leader: bigint, remainingMs: number): void {
+    this.logger.warn(
+      HERE,
+      "waiting for the election timeout, since a leader came back after refusing connections",
+      {
+        "local-member-id": this.member,
+        "leader-id": leader.toString(16),
+        "early-election-resumes-in": formatMilliseconds(Math.ceil(remainingMs)),
+      },
+    );
+  }
+
   heartbeatLate(to: bigint, heartbeatMs: number, exceededMs: number): void {
     this.logger.warn(
       HERE,

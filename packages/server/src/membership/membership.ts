@@ -77,6 +77,10 @@ export class Membership {
     return this.removedIds.has(id);
   }
 
+  get removedCount(): number {
+    return this.removedIds.size;
+  }
+
   removed(): readonly bigint[] {
     return [...this.removedIds].sort((a, b) => (a < b ? -1 : 1));
   }

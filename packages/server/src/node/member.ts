@@ -37,6 +37,7 @@ import type { SnapshotRecord } from "../disk/log-records.ts";
 import { StorageJobs } from "../disk/storage-jobs.ts";
 import { ContentionDetector } from "../leader/contention-detector.ts";
 import { ElectionPolicy } from "../leader/election-policy.ts";
+import { ExpiryClock } from "../leader/expiry-clock.ts";
 import { LeaderDuties } from "../leader/leader-duties.ts";
 import { LeaderForwarder } from "../leader/leader-forwarder.ts";
 import { LeaderMonitor } from "../leader/leader-monitor.ts";
@@ -129,6 +130,7 @@ export class Member implements RaftSink, StateContext {
   readonly heartbeats: ContentionDetector;
   readonly elections: ElectionPolicy;
   readonly leadership: Leadership;
+  readonly expiryClock = new ExpiryClock(this);
   /** Runs work that only the leader can do. */
   readonly forwarder: LeaderForwarder;
   readonly leaderDuties: LeaderDuties;
@@ -174,7 +176,6 @@ export class Member implements RaftSink, StateContext {
     this.leadership = new Leadership(this, heartbeatMs);
     this.forwarder = new LeaderForwarder(this, this.requestTimeoutMs);
     this.leaderDuties = new LeaderDuties(this, {
-      electionMs: this.electionMs,
       earlyElection: options.earlyElection === true,
       downgradeCheckMs: options.downgradeCheckMs,
       autoCompaction: options.autoCompaction ?? { kind: "off" },
@@ -427,6 +428,7 @@ export class Member implements RaftSink, StateContext {
   }
 
   onReadState(state: ReadState): void {
+    this.leadership.onReadState(state);
     this.reads.onReadState(state);
   }
 
@@ -496,6 +498,7 @@ export class Member implements RaftSink, StateContext {
   }
 
   onNewTerm(term: number): void {
+    this.leaderDuties.onNewTerm();
     this.reads.repeatReadIndex();
     if (!this.raft.isLeader || term !== this.raft.term) return;
     this.leadership.onElected(term);

@@ -50,7 +50,7 @@ const MEASURE_SHARE = 1 / 8;
 const INFLIGHT_MESSAGES_MAX = 512;
 /**
  * How long a response counts as contact with its sender. A successor extends leases by two election
- * timeouts (`LeaderDuties.onElected`). The rest allows for the time that the response took.
+ * timeouts (`former-leaders.ts`). The rest allows for the time that the response took.
  */
 const CONTACT_ELECTION_TIMEOUTS = 1.5;
 
@@ -119,8 +119,9 @@ export class RaftDriver {
   /** These count the bytes of the entries committed since the log was last trimmed, or measured. */
   private bytesSinceTrim = 0;
   private bytesSinceMeasured = 0;
-  /** For each other member, the time of its last response to this member as the leader. */
+  /** For each other member, the time and term of its last response to this member as the leader. */
   private readonly respondedAtMs = new Map<bigint, number>();
+  private readonly respondedInTerm = new Map<bigint, number>();
 
   constructor(start: RaftStart, sink: RaftSink) {
     this.memberId = start.memberId;
@@ -195,6 +196,11 @@ export class RaftDriver {
     return log.lastTerm() === term && log.lastIndex() === index;
   }
 
+  /** Whether a log that ends at this entry is recent enough for this member's vote. */
+  isUpToDate(term: number, index: number): boolean {
+    return this.node.raft.log.isUpToDate(term, index);
+  }
+
   /** Number of appends that are not durable yet. */
   get appendsInFlight(): number {
     return this.appends.inFlight;
@@ -223,6 +229,10 @@ export class RaftDriver {
         margin += id === this.memberId || (this.respondedAtMs.get(id) ?? since) > since ? 1 : -1;
     }
     return margin > 0;
+  }
+
+  hasRespondedInTerm(member: bigint): boolean {
+    return this.respondedInTerm.get(member) === this.term;
   }
 
   /** Number of the last append, and of the last durable one. */
@@ -316,8 +326,9 @@ export class RaftDriver {
 
   private recordResponse({ type, term, from }: Message): void {
     if (type !== MessageType.HeartbeatResp && type !== MessageType.AppResp) return;
-    if (term === this.term && this.node.raft.tracker.progressOf(from) !== undefined)
-      this.respondedAtMs.set(from, this.sink.nowMs);
+    if (term !== this.term || this.node.raft.tracker.progressOf(from) === undefined) return;
+    this.respondedAtMs.set(from, this.sink.nowMs);
+    this.respondedInTerm.set(from, term);
   }
 
   reportUnreachable(member: bigint): void {

@@ -28,6 +28,7 @@ type Requests =
   | "moveLeader"
   | "raiseNoSpace"
   | "atTurnEnd"
+  | "expiryClock"
   | "jobs"
   | "forwarder";
 type ForHost =

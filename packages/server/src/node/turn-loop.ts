@@ -84,6 +84,7 @@ export class TurnLoop {
   private onTurnEnd(): void {
     const { elections, reads, writes, leaderDuties, forwarder, nowMs } = this.member;
     elections.onTurn();
+    this.member.expiryClock.onTurn();
     // Services continue, long reads get a new budget, expired leases are revoked, and waiting tasks
     // run here or go to the leader.
     if (this.member.turnTasks.length > 0) this.runTurnTasks();
@@ -171,6 +172,7 @@ export class TurnLoop {
     const { reachable, writes, elections, nowMs, raft } = this.member;
     reachable.onActivity(peer, isActive, nowMs);
     if (!isActive) writes.onConnectionLost(peer);
+    if (isActive) elections.onReachable(peer);
     elections.maybeAdvanceTicks();
     if (raft.leader === 0n) this.member.wake();
   }

@@ -14,12 +14,13 @@ import {
   writeVarint,
 } from "@etcd-ts/proto";
 import { PermissionCheck } from "../auth/permission-check.ts";
+import type { ExpiryDelay } from "../leader/expiry-clock.ts";
 import type { LeaderTask } from "../leader/leader-forwarder.ts";
 import type { PeerRequest, PeerResponse } from "../leader/peer-calls.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import { decodeRequest, monitorLeader } from "./admission.ts";
 import { identify } from "./authorization.ts";
-import { finishRenewal, type RenewalResult } from "./lease-renewal.ts";
+import { finishRenewal, type RenewalResult, tryRenewal } from "./lease-renewal.ts";
 
 /**
  * Limit of the requests of one stream that wait behind a pending one. Above it, the client's
@@ -39,6 +40,8 @@ export class KeepAliveCall implements StreamListener {
   private readonly forgetLeader: () => void;
   /** Requests that are not served yet. */
   private readonly waiting: bigint[] = [];
+  /** One for each request without a response, in order. */
+  private readonly delays: (ExpiryDelay | undefined)[] = [];
   private isScheduled = false;
   /** Whether the first request waits for the log, or for the leader. */
   private busy = false;
@@ -58,13 +61,16 @@ export class KeepAliveCall implements StreamListener {
     const request = decodeRequest(this.call, LeaseService.methods.leaseKeepAlive, message);
     if (request === undefined) return this.onMalformed();
     this.waiting.push(request.id);
+    // A forged token can make its request wait, and must not delay the expiry of leases.
+    const isUnknown = this.member.auth.enabled && this.call.peer.gate?.isAnonymous === true;
+    this.delays.push(isUnknown ? undefined : this.member.expiryClock.delay());
     if (this.waiting.length >= this.waitingMax) this.call.pause();
     if (!this.busy) this.scheduleRenewals();
   }
 
   private onMalformed(): void {
     this.member.metrics.countStreamFailure("receive", "lease-keepalive");
-    this.forgetLeader();
+    this.release();
   }
 
   onHalfClose(): void {
@@ -75,7 +81,12 @@ export class KeepAliveCall implements StreamListener {
   onCancel(reason: CancelReason): void {
     if (reason === CancelReason.REJECTED)
       this.member.metrics.countStreamFailure("receive", "lease-keepalive");
+    this.release();
+  }
+
+  private release(): void {
     this.waiting.length = 0;
+    for (const delay of this.delays.splice(0)) delay?.end();
     this.forgetLeader();
   }
 
@@ -131,8 +142,7 @@ export class KeepAliveCall implements StreamListener {
   }
 
   private renew(id: bigint): void {
-    const { lessor, nowMs, leadership } = this.member;
-    const renewal = leadership.isCertain ? lessor.renew(id, nowMs) : "not-primary";
+    const renewal = tryRenewal(this.member, id);
     if (typeof renewal === "number") {
       this.member.metrics.leasesRenewed++;
       return this.respond(id, renewal);
@@ -174,6 +184,7 @@ export class KeepAliveCall implements StreamListener {
 
   private respond(id: bigint, ttlSeconds: number): void {
     const { response, call } = this;
+    this.delays.shift()?.end();
     const hasRoom = call.sendInto(response.of(id, ttlSeconds), writeResponse, response);
     if (hasRoom) return;
     this.full = true;
@@ -181,8 +192,7 @@ export class KeepAliveCall implements StreamListener {
   }
 
   private fail(error: Status): void {
-    this.forgetLeader();
-    this.waiting.length = 0;
+    this.release();
     this.call.end(error.code, error.message);
   }
 

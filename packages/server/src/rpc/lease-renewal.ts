@@ -15,7 +15,20 @@ export type RenewalResult =
  * then.
  */
 export function renewLease(member: ServedMember, id: bigint, onEnd: (outcome: RenewalResult) => void): void {
-  renew(member, id, onEnd, false);
+  const delay = member.expiryClock.delay();
+  const end = (outcome: RenewalResult) => {
+    delay.end();
+    onEnd(outcome);
+  };
+  renew(member, id, end, false);
+}
+
+/** Must be called at the end of a turn. */
+export function tryRenewal(
+  { leadership, lessor, nowMs, expiryClock }: ServedMember,
+  id: bigint,
+): RenewResult {
+  return leadership.isCertain ? lessor.renew(id, nowMs, expiryClock.timeMs) : "not-primary";
 }
 
 function renew(
@@ -24,10 +37,7 @@ function renew(
   onEnd: (outcome: RenewalResult) => void,
   isCaughtUp: boolean,
 ): void {
-  member.atTurnEnd(() => {
-    const renewal = member.leadership.isCertain ? member.lessor.renew(id, member.nowMs) : "not-primary";
-    finishRenewal(member, id, renewal, onEnd, isCaughtUp);
-  });
+  member.atTurnEnd(() => finishRenewal(member, id, tryRenewal(member, id), onEnd, isCaughtUp));
 }
 
 /**

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { EncodeInto, StreamCall, StreamListener } from "@etcd-ts/grpc";
 import { decodeLeaseKeepAliveResponse, ERRORS, encodeLeaseKeepAliveRequest } from "@etcd-ts/proto";
+import { ExpiryDelay } from "../leader/expiry-clock.ts";
 import type { LeaderTask } from "../leader/leader-forwarder.ts";
 import type { RenewResult } from "../lease/lessor.ts";
 import { ServerMetrics } from "../metrics/server-metrics.ts";
@@ -19,6 +20,7 @@ class Fixture {
   /** Work for the leader. While the door is shut, another member is the leader. */
   readonly tasks: LeaderTask[] = [];
   readonly leadership = { isCertain: true };
+  readonly delay = new ExpiryDelay(0, 0);
   /** At the barrier. */
   readonly reads: Read[] = [];
   private turns: (() => void)[] = [];
@@ -30,6 +32,12 @@ class Fixture {
       isLearner: false,
       hasLeader: true,
       leadership: this.leadership,
+      expiryClock: {
+        delay: () => {
+          this.delay.pending++;
+          return this.delay;
+        },
+      },
       forwarder: { send: (task: LeaderTask) => this.tasks.push(task) },
       auth: { enabled: false },
       nowMs: 0,
@@ -134,6 +142,16 @@ test("a keep-alive of an expired lease waits for its revocation, and later reque
   fixture.remove(true);
   fixture.settle();
   assert.deepEqual(fixture.responses, ["7 0", "8 60"]);
+});
+
+test("each keep-alive request delays the expiry until its response, or until its stream fails", () => {
+  const fixture = new Fixture();
+  fixture.outcomes.set(7n, 30).set(8n, "not-primary");
+  fixture.invoke(7n, 8n, 9n);
+  fixture.turn();
+  assert.equal(fixture.delay.pending, 2);
+  fixture.tasks[0]!.fail(ERRORS.timeout);
+  assert.equal(fixture.delay.pending, 0);
 });
 
 test("a follower forwards keep-alives to the leader, and responses keep their order", () => {
