@@ -24,6 +24,7 @@ const TRIALS_PER_SECOND = 6;
 interface Scene {
   readonly cluster: Cluster;
   readonly leader: Member;
+  readonly electionMs: number;
   /** In front of each member's peer port. Only in the scene of a partition. */
   readonly proxies: ReadonlyMap<Member, FaultyProxy>;
 }
@@ -32,7 +33,12 @@ interface Scene {
 type Fault = (scene: Scene) => Promise<() => unknown>;
 
 const FAULTS: Record<string, Fault> = {
-  "leader killed": ({ leader }) => leader.stop("SIGKILL").then(() => () => leader.start()),
+  async "leader killed"({ leader, electionMs }) {
+    await leader.stop("SIGKILL");
+    // A leader that is back within two election timeouts suspends the next early election.
+    const downtime = sleep(2 * electionMs);
+    return () => downtime.then(() => leader.start());
+  },
   "leader stopped": ({ leader }) => leader.stop().then(() => () => leader.start()),
   async "leader frozen"({ leader }) {
     process.kill(leader.pid, "SIGSTOP");
@@ -53,18 +59,18 @@ const FAULTS: Record<string, Fault> = {
 };
 
 /** Runs 30 trials of each fault with the default `--seconds`. */
-export function failover(size: number, flags: string[] = []): Scenario {
+export function failover(size: number, electionMs = 1000): Scenario {
   return async ({ label }, { seconds }) => {
     const figures: Figures = {};
     for (const fault of Object.keys(FAULTS)) {
-      const cluster = await Cluster.create(label, size, { flags });
+      const cluster = await Cluster.create(label, size, { flags: [`--election-timeout=${electionMs}`] });
       const proxies = fault === "leader cut off" ? await interpose(cluster) : new Map<Member, FaultyProxy>();
       try {
         await cluster.start();
         const trials: Trial[] = [];
         while (trials.length < TRIALS_PER_SECOND * seconds) {
           const { member: leader } = await cluster.findLeader();
-          trials.push(await runTrial({ cluster, leader, proxies }, FAULTS[fault]!));
+          trials.push(await runTrial({ cluster, leader, electionMs, proxies }, FAULTS[fault]!));
         }
         const gapsMs = trials.map(({ gapMs }) => gapMs);
         figures[`${fault}, median ms`] = median(gapsMs);

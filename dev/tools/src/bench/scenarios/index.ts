@@ -11,7 +11,7 @@ import type { Figures, Scenario, Setup } from "./scenario.ts";
 export const SCENARIOS: Record<string, Scenario> = {
   failover: failover(3),
   "failover-five": failover(5),
-  "failover-long-timeout": failover(3, ["--election-timeout=5000"]),
+  "failover-long-timeout": failover(3, 5000),
   "etcdctl-start": commandStarts,
   "backup-none": backupTo("none"),
   "backup-directory": backupTo("directory"),
