@@ -68,6 +68,10 @@ export class AttemptCheck {
     }
   }
 
+  hasAttempt(proposal: Proposal): boolean {
+    return (this.writes.get(proposal)?.attempts ?? 0) > 0;
+  }
+
   /** Whether a later write of the same client was committed, and this one was not. */
   isOvertaken(proposal: Proposal): boolean {
     const write = this.writes.get(proposal);

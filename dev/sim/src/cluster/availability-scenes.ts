@@ -60,6 +60,24 @@ export const AVAILABILITY_SCENES = {
     });
   },
 
+  /** The leader runs for less than a round trip between its pauses. */
+  stuttering(scene: Scene): string[] {
+    const { script, leader } = scene;
+    const { network } = script.cluster;
+    const [abandoned, renewed] = [grant(scene, 1n), grant(scene, 2n)];
+    const { conditions } = network;
+    network.conditions = { ...conditions, delayMsMin: 40 };
+    const faults = checkEnd(scene, abandoned, TTL_MS + 2 * ELECTION_MS, () => {
+      leader.process.pause();
+      script.pass(400);
+      renew(renewed, leader.simulated, script.scheduler);
+      leader.process.resume();
+      script.pass(50);
+    });
+    network.conditions = conditions;
+    return renewed.renewedAtMs.length > 3 ? faults : [...faults, "a stuttering leader renews no lease"];
+  },
+
   /** The leases end when upstream's would. */
   transferred(scene: Scene): string[] {
     const { script, leader, followers } = scene;

@@ -20,11 +20,14 @@ export function respondToPeer(
   switch (request.kind) {
     case "versions":
       return then({ kind: "versions", server: SERVER_VERSION, cluster: member.membership.version });
-    case "renew-lease":
+    case "renew-lease": {
+      const held = member.lessor.hold(request.lease, member.expiryClock.timeMs);
       return renewLease(member, request.lease, (outcome) => {
+        member.lessor.release(held);
         if (outcome.error === undefined) then({ kind: "lease-renewed", ttlSeconds: outcome.ttlSeconds });
         else reject(outcome.error);
       });
+    }
     case "promote": {
       const onApplied = (members: ReturnType<Member["membership"]["list"]>) =>
         then({ kind: "promoted", members });

@@ -46,9 +46,10 @@ interface Connection {
   readonly member: Member;
   readonly origin: ReturnType<typeof asRoot>;
   openCalls: number;
-  snapshotsInstalled: number;
-  /** The write that the member has queued last. */
-  lastProposal: Proposal | undefined;
+  /** The writes that the member has queued, in order. */
+  readonly proposals: Proposal[];
+  /** Those of them that had an attempt when the member last installed a snapshot. */
+  beforeSnapshot: readonly Proposal[];
 }
 
 class LeaderChangesRun {
@@ -134,33 +135,27 @@ class LeaderChangesRun {
       random.below(4) === 0
         ? { kind: "get", key: "k", atRevision: 0 }
         : { kind: "put", key: "k", value: `${++this.calls}` };
-    const { snapshotsInstalled } = connection;
+    const place = connection.proposals.length;
     let proposal: Proposal | undefined;
     connection.openCalls++;
-    connection.lastProposal = undefined;
     const onResult = (_: unknown, error?: Status) => {
       connection.openCalls--;
       if (error === undefined) return this.counts.add("calls succeeded");
-      const cause = this.causeOf(error, connection, proposal, snapshotsInstalled);
+      const cause = this.causeOf(error, connection, proposal);
       if (cause !== undefined) this.counts.add(`calls failed: ${cause}`);
       else this.faults.push(`a ${operation.kind} at ${at.name} failed without a cause: ${error.message}`);
     };
     send(at.simulated, operation, onResult, connection.origin);
-    proposal = connection.lastProposal;
+    proposal = connection.proposals[place];
   }
 
-  private causeOf(
-    error: Status,
-    connection: Connection,
-    proposal: Proposal | undefined,
-    snapshotsBefore: number,
-  ): string | undefined {
+  private causeOf(error: Status, connection: Connection, proposal: Proposal | undefined): string | undefined {
     const { cluster, observer } = this.script;
     const { id } = connection.member;
     const isRemoved = cluster.running.some(({ simulated }) => simulated.member!.membership.isRemoved(id));
     if (hasEnded(connection) || isRemoved) return "its member stopped or was removed";
     if (proposal === undefined || !error.message.startsWith(ERRORS.timeout.message)) return undefined;
-    if (connection.snapshotsInstalled > snapshotsBefore) return "its member installed a snapshot";
+    if (connection.beforeSnapshot.includes(proposal)) return "its member installed a snapshot";
     return observer.attempts.isOvertaken(proposal) ? "a later write overtook it" : undefined;
   }
 
@@ -171,17 +166,18 @@ class LeaderChangesRun {
       member,
       origin,
       openCalls: 0,
-      snapshotsInstalled: 0,
-      lastProposal: undefined,
+      proposals: [],
+      beforeSnapshot: [],
     };
     this.connections.set(member, connection);
     const { propose, onDatabaseReceived } = member;
     member.propose = (proposal) => {
-      if (proposal.client === origin.peer) connection.lastProposal = proposal;
+      if (proposal.client === origin.peer) connection.proposals.push(proposal);
       propose.call(member, proposal);
     };
     member.onDatabaseReceived = (received) => {
-      connection.snapshotsInstalled++;
+      const { attempts } = this.script.observer;
+      connection.beforeSnapshot = connection.proposals.filter((proposal) => attempts.hasAttempt(proposal));
       onDatabaseReceived.call(member, received);
     };
     return connection;

@@ -14,6 +14,7 @@ import type { ByteAccount, ByteBudget, Scheduler, StepRunner } from "@etcd-ts/ba
 import type { InputGate } from "@etcd-ts/transport";
 import type { BodyEvent } from "./chunked-body.ts";
 import {
+  HALF_CLOSE_DELAY_MS_MAX,
   HALF_CLOSED_TIMEOUT_MS,
   HEAD_TIMEOUT_MS,
   LINGER_TIMEOUT_MS,
@@ -50,6 +51,7 @@ export class Connection implements RequestTransport {
   private countedBytes = 0;
   /** The client has closed its sending side. */
   private clientEnded = false;
+  private inputAtMs = 0;
   /** Nothing more is written, and input is ignored. */
   private closing = false;
   private pumping = false;
@@ -131,6 +133,7 @@ export class Connection implements RequestTransport {
 
   private readonly onData = (chunk: Buffer): void => {
     if (this.closing) return;
+    this.inputAtMs = performance.now();
     this.reader.add(chunk);
     const { scheduler } = this;
     if (scheduler.mustWait(this.reader.heldBytes)) this.yieldTurn();
@@ -140,6 +143,9 @@ export class Connection implements RequestTransport {
   private readonly onEnd = (): void => {
     this.clientEnded = true;
     if (this.closing) return;
+    // Its write must not be proposed after it has gone on, and it must not acquire a lock.
+    const isLate = performance.now() - this.inputAtMs > HALF_CLOSE_DELAY_MS_MAX;
+    if (isLate && this.request?.isAwaitingHandler) return void this.socket.destroy();
     this.reader.end();
     this.pump();
   };

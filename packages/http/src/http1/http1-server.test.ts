@@ -147,6 +147,20 @@ test("a client that half-closes gets its response before the connection closes",
   assert.match(await client.end(), /here$/);
 });
 
+test("a client that closes long after its request, and before any response, has disconnected", async (t) => {
+  const waiting = new Waiting();
+  using server = await TestServer.open(waiting.handler);
+  const client = await server.connect();
+  client.socket.write(GET);
+  const request = await waiting.next();
+  await turn();
+  const laterMs = performance.now() + 1000;
+  t.mock.method(performance, "now", () => laterMs);
+  client.socket.end();
+  while (!request.socket.readableEnded && !request.socket.destroyed) await turn();
+  assert.equal(request.socket.destroyed, true);
+});
+
 test("a half-closed client that is sent nothing for long is treated as disconnected", async () => {
   const waiting = new Waiting();
   using server = await TestServer.open(waiting.handler);

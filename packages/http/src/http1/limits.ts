@@ -30,7 +30,13 @@ export const TURN_SHARE_MS = 1;
 /** The unused rest of a body is read only so that the connection can serve another request. */
 export const UNREAD_BODY_BYTES = 256 * 1024;
 
-/** A half-close looks like a disconnect, and counts as one after this much idle time. */
+/**
+ * A half-close looks like a disconnect. A client that only half-closes does so directly after its
+ * request. One that closes later, before any response, has given up.
+ */
+export const HALF_CLOSE_DELAY_MS_MAX = 100;
+
+/** A half-close counts as a disconnect after this much idle time. */
 export const HALF_CLOSED_TIMEOUT_MS = 10_000;
 
 /**

@@ -135,6 +135,11 @@ export class ServedRequest {
     return this.response !== undefined || (this.listener !== undefined && !this.bodyPaused);
   }
 
+  /** Whether the request is complete, and nothing of a response has been written. */
+  get isAwaitingHandler(): boolean {
+    return this.bodyEnded && !this.headSent;
+  }
+
   receiveBody(listener: BodyListener): void {
     if (this.gone || this.ended) return;
     if (this.bodyEnded) return listener.onEnd();

@@ -26,9 +26,14 @@ function firstStep({ isCertain = true, appliedIndex = 9, exists = true }): strin
   const steps: string[] = [];
   const member = {
     leadership: { isCertain },
-    expiryClock: { delay: () => ({ end() {} }) },
+    expiryClock: { timeMs: 0 },
     status: { appliedIndex, committedIndex: 9 },
-    lessor: { status: () => (exists ? {} : undefined), renew: () => steps.push("renewal") },
+    lessor: {
+      status: () => (exists ? {} : undefined),
+      renew: () => steps.push("renewal"),
+      hold() {},
+      release() {},
+    },
     metrics: { leasesRenewed: 0 },
     atTurnEnd: (then: () => void) => then(),
     read: () => steps.push("barrier"),

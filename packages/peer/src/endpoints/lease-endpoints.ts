@@ -81,14 +81,15 @@ function decoded<R>(decode: (bytes: Uint8Array) => R, body: Uint8Array): R | und
 }
 
 function renew(exchange: Exchange, member: ServedMember, { id }: { id: bigint }): void {
-  const delay = member.expiryClock.delay();
+  const { lessor, expiryClock } = member;
+  const held = lessor.hold(id, expiryClock.timeMs);
   whenCurrent(member, id, (error) => {
     if (error !== undefined) {
-      delay.end();
+      lessor.release(held);
       return respondWithError(exchange, 408, NOT_CAUGHT_UP);
     }
     renewLease(member, id, (outcome) => {
-      delay.end();
+      lessor.release(held);
       if (outcome.error === undefined)
         exchange.respond(
           200,
@@ -119,9 +120,9 @@ function serveTimeToLive(
 ): void {
   // If the request is empty, upstream never responds (known bugs).
   if (request === undefined) return respondWithError(exchange, 400, "error unmarshalling request");
-  const { lessor, nowMs, leadership } = member;
+  const { lessor, nowMs, leadership, expiryClock } = member;
   if (!leadership.isCertain) return respondWithError(exchange, 500, "not a primary lessor");
-  const status = lessor.status(request.id, nowMs);
+  const status = lessor.status(request.id, nowMs, expiryClock.timeMs);
   if (status === undefined) return respondWithError(exchange, 404, "lease not found");
   const times = {
     header: { clusterId: 0n, memberId: 0n, revision: 0, raftTerm: 0 },

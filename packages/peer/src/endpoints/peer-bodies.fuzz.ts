@@ -75,7 +75,8 @@ function partsFor(path: string, passed: Passed): PeerHttpParts {
   const member = {
     id: MEMBER,
     leadership: { isCertain: false },
-    expiryClock: { delay: () => ({ end() {} }) },
+    expiryClock: { timeMs: 0 },
+    lessor: { hold() {}, release() {} },
     atTurnEnd: (then: () => void) => then(),
     read: () => {
       passed.read = true;

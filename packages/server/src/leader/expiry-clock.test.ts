@@ -4,36 +4,34 @@ import { ExpiryClock } from "./expiry-clock.ts";
 
 /** A clock whose leader has been certain for a while, at 5,000 ms. */
 function fixture() {
-  const leadership = { isCertain: true };
-  const context = { nowMs: 0, arrivalMs: 5000, electionMs: 1000, requestTimeoutMs: 7000, leadership };
+  const leadership = { isCertain: true, stallMs: 300 };
+  const context = { nowMs: 0, electionMs: 1000, leadership };
   const clock = new ExpiryClock(context);
-  const timeAt = (nowMs: number, isCertain = true) => {
+  const turnAt = (nowMs: number, isCertain = true) => {
     context.nowMs = nowMs;
-    context.arrivalMs = nowMs;
     leadership.isCertain = isCertain;
     clock.onTurn();
     return clock.timeMs;
   };
-  timeAt(0);
-  assert.equal(timeAt(5000), 5000);
-  return { clock, timeAt };
+  const runUntil = (endMs: number) => {
+    while (context.nowMs < endMs) turnAt(context.nowMs + 100);
+    return clock.timeMs;
+  };
+  assert.equal(runUntil(5000), 5000);
+  return { turnAt, runUntil };
 }
 
 test("the expiry clock stops from a leader's last certain turn until the end of the grace period", () => {
-  const { timeAt } = fixture();
-  assert.deepEqual([timeAt(8000, false), timeAt(8100), timeAt(9099), timeAt(9100)], [5000, 5000, 5000, 9100]);
+  const { turnAt, runUntil } = fixture();
+  assert.deepEqual([turnAt(5100, false), runUntil(6100), runUntil(6200)], [5000, 5000, 6200]);
 });
 
-test("only the latest period of uncertainty stops the expiry clock", () => {
-  const { timeAt } = fixture();
-  assert.deepEqual([timeAt(6000, false), timeAt(6100), timeAt(7000, false)], [5000, 5000, 6100]);
+test("a stall stops the expiry clock although the leader stays certain", () => {
+  const { turnAt, runUntil } = fixture();
+  assert.deepEqual([turnAt(8000), runUntil(8900), runUntil(9000)], [5000, 5000, 9000]);
 });
 
-test("the expiry clock waits for the oldest pending renewal, until that ends or times out", () => {
-  const { clock, timeAt } = fixture();
-  const first = clock.delay();
-  assert.equal(timeAt(6000), 5000);
-  clock.delay();
-  first.end();
-  assert.deepEqual([timeAt(12_999), timeAt(13_000)], [6000, 13_000]);
+test("only the latest interruption stops the expiry clock", () => {
+  const { turnAt } = fixture();
+  assert.deepEqual([turnAt(6000, false), turnAt(6100), turnAt(7000)], [5000, 5000, 6100]);
 });

@@ -1,6 +1,7 @@
 /**
  * Tells a new leader when no former leader can renew leases any more. A member that has responded
- * in this term has stopped, upstream's too: it demotes its lessor before it sends the response.
+ * in this term has stopped, upstream's too: it demotes its lessor before it sends the response,
+ * unless a promotion on its apply thread races with that.
  *
  * Any voter may have led, and so may a member that was removed lately. That one never responds, so
  * there is no proof until a term that began after the removal has outlasted its renewals.

@@ -12,6 +12,7 @@ const OTHER = 2n;
 class Fixture implements ForwarderContext, LeadershipContext {
   readonly id = OWN;
   nowMs = 0;
+  readonly electionMs = 1000;
   leader = OWN;
   term = 1;
   isOnlyVoter = false;

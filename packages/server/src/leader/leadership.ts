@@ -8,7 +8,9 @@
  *                     early election, but its extension of the leases covers these renewals
  *
  * A process that has stalled for a while may have been replaced without its knowledge. After
- * such a stall the member is certain only when a majority has confirmed that it still leads.
+ * such a stall the member is certain only when a majority has confirmed that it still leads. A
+ * confirmation holds for an election timeout from its request, whatever stalls follow. Otherwise a
+ * leader that stalls once in each round trip would never renew or expire a lease.
  */
 
 import { equalBytes } from "@etcd-ts/base";
@@ -19,6 +21,7 @@ const STALL_TICKS = 3;
 
 export interface LeadershipContext {
   readonly nowMs: number;
+  readonly electionMs: number;
   readonly raft: {
     readonly isLeader: boolean;
     readonly term: number;
@@ -29,14 +32,24 @@ export interface LeadershipContext {
   readonly ids: { next(): number; whole(low: number): bigint };
 }
 
+/** A ReadIndex request without a response. */
+interface Confirmation {
+  readonly context: Uint8Array;
+  readonly sentAtMs: number;
+}
+
 export class Leadership {
   private readonly context: LeadershipContext;
-  private readonly stallMs: number;
+  readonly stallMs: number;
   /** The term whose first entry this member, as its leader, has applied. */
   private readyTerm = 0;
   private lastTickMs = Number.NEGATIVE_INFINITY;
-  /** The last stall, until a majority has responded to the ReadIndex request with this context. */
-  private stall: { readonly term: number; request?: Uint8Array } | undefined;
+  /** The last stall, until a majority has responded to a request that was sent after it. */
+  private stall: { readonly term: number; request?: Confirmation } | undefined;
+  /** Oldest first. Raft responds in this order, or not at all after the term has ended. */
+  private requests: Confirmation[] = [];
+  /** A majority followed this member at this time or later, in `readyTerm`. */
+  private confirmedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(context: LeadershipContext, tickMs: number) {
     this.context = context;
@@ -50,11 +63,9 @@ export class Leadership {
 
   get isCertain(): boolean {
     if (!this.isReady) return false;
-    const { isOnlyVoter, nowMs, raft } = this.context;
-    return (
-      isOnlyVoter ||
-      (!this.needsConfirmation && nowMs - this.lastTickMs <= this.stallMs && raft.hasQuorumContact)
-    );
+    const { isOnlyVoter, nowMs, electionMs, raft } = this.context;
+    if (isOnlyVoter || nowMs - this.confirmedAtMs < electionMs) return true;
+    return !this.needsConfirmation && nowMs - this.lastTickMs <= this.stallMs && raft.hasQuorumContact;
   }
 
   /** The votes of a later term are a confirmation. Those of the same term may predate the stall. */
@@ -65,6 +76,8 @@ export class Leadership {
   /** Called when this member has applied the first entry of its term as the leader. */
   onElected(term: number): void {
     this.readyTerm = term;
+    this.requests = [];
+    this.confirmedAtMs = Number.NEGATIVE_INFINITY;
   }
 
   onTick(nowMs: number): void {
@@ -77,17 +90,22 @@ export class Leadership {
    * A read would also wait until all committed entries are applied, which can take longer than a
    * lease lives. Raft keeps its leader's request for the whole term, so it is sent only once.
    */
-  private requestConfirmation(): Uint8Array {
-    const { ids, raft } = this.context;
-    const request = Buffer.alloc(8);
-    request.writeBigUInt64BE(ids.whole(ids.next()));
-    raft.readIndex(request);
+  private requestConfirmation(): Confirmation {
+    const { ids, raft, nowMs } = this.context;
+    const context = Buffer.alloc(8);
+    context.writeBigUInt64BE(ids.whole(ids.next()));
+    raft.readIndex(context);
+    const request = { context, sentAtMs: nowMs };
+    this.requests.push(request);
     return request;
   }
 
-  /** The response to a request from before the last stall can be older than a successor. */
   onReadState({ context }: ReadState): void {
-    const request = this.stall?.request;
-    if (request !== undefined && equalBytes(request, context!)) this.stall = undefined;
+    const at = this.requests.findIndex((request) => equalBytes(request.context, context!));
+    const request = this.requests.splice(0, at + 1).at(-1);
+    if (request === undefined) return;
+    this.confirmedAtMs = request.sentAtMs;
+    // The response to a request from before the last stall can be older than a successor.
+    if (request === this.stall?.request) this.stall = undefined;
   }
 }

@@ -46,7 +46,7 @@ export class LeaseKeeper {
     const expiryMs = this.state.lessor.nextExpiryMs();
     if (expiryMs <= clock.timeMs) return this.pace.readyAtMs;
     // The next tick looks at a deadline that waits for renewals.
-    return clock.isBehind && expiryMs <= this.nowMs ? Number.POSITIVE_INFINITY : expiryMs;
+    return expiryMs <= this.nowMs ? Number.POSITIVE_INFINITY : expiryMs;
   }
 
   private revokeExpired(): void {

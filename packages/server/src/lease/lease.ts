@@ -32,6 +32,8 @@ export interface Lease {
    * renewal has cleared since. 0 if there is none.
    */
   lastCheckpoint: number;
+  /** The number of renewals that arrived before the deadline and are not completed. */
+  holds: number;
   /** The lease's places in the heaps. See `DeadlineHeap` on how they follow its deadline. */
   expiry: Deadline<Lease> | undefined;
   checkpointing: Deadline<Lease> | undefined;
@@ -48,6 +50,7 @@ export function newLease(id: bigint, ttlSeconds: number, remainingTtlSeconds: nu
     inheritedSeconds: 0,
     revoking: false,
     lastCheckpoint: 0,
+    holds: 0,
     expiry: undefined,
     checkpointing: undefined,
     keys: undefined,

@@ -19,7 +19,7 @@ function lessorWith(options: Partial<LessorOptions> = {}): { lessor: Lessor; sto
   const stored = new StoredLeases();
   const lessor = new Lessor(stored, {
     ttlSecondsMin: 2,
-    revokeRetryMs: 7000,
+    requestTimeoutMs: 7000,
     checkpointIntervalMs: undefined,
     persistsCheckpoints: () => true,
     ...options,
@@ -259,7 +259,7 @@ test("a demotion drops all deadlines without removing them one by one", (t) => {
     { putLease() {}, deleteLease() {} },
     {
       ttlSecondsMin: 2,
-      revokeRetryMs: 1000,
+      requestTimeoutMs: 1000,
       checkpointIntervalMs: undefined,
       persistsCheckpoints: () => false,
     },
@@ -326,4 +326,23 @@ test("leases can be queried, renewed, checkpointed, granted and revoked at any p
     assert.deepEqual(lessor.takeExpired(110_999, 5000), [4499n]);
     assert.equal(lessor.takeExpired(200_000, 5000).length, 4498);
   }
+});
+
+test("a renewal that arrived in time holds only its own lease, and at most for the request timeout", () => {
+  const { lessor } = lessorWith();
+  lessor.promote(0, 0);
+  for (const id of [1n, 2n, 3n, 4n]) lessor.grant(id, 2, 0);
+  const [, canceled] = [1n, 2n, 3n].map((id) => lessor.hold(id, 1999));
+  assert.equal(lessor.hold(4n, 2000), undefined);
+  assert.deepEqual(lessor.takeExpired(4000, 10), [4n]);
+  assert.deepEqual(
+    [1n, 4n].map((id) => lessor.status(id, 4000)?.remainingSeconds),
+    [0, -2],
+  );
+  lessor.invariants();
+  assert.equal(lessor.renew(1n, 4000), 2);
+  lessor.release(canceled);
+  assert.deepEqual(lessor.takeExpired(8999, 10), [2n]);
+  assert.deepEqual(lessor.takeExpired(9000, 10), [3n]);
+  lessor.invariants();
 });

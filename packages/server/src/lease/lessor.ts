@@ -46,8 +46,11 @@ export interface LeaseStorage {
 export interface LessorOptions {
   /** Shorter TTLs are raised to this: ceil(1.5 x election timeout). */
   readonly ttlSecondsMin: number;
-  /** A revocation that was proposed but not applied becomes due again after this time. */
-  readonly revokeRetryMs: number;
+  /**
+   * A revocation that was proposed but not applied becomes due again after this time, and a
+   * renewal holds a lease for at most this long after its deadline.
+   */
+  readonly requestTimeoutMs: number;
   /**
    * A checkpoint is due when a new leader would give a lease this much more time than it has left.
    * Undefined: never.
@@ -248,11 +251,14 @@ export class Lessor {
     }
   }
 
-  status(id: bigint, nowMs: number): LeaseStatus | undefined {
+  /** See {@link renew} for `expiryMs`. */
+  status(id: bigint, nowMs: number, expiryMs = nowMs): LeaseStatus | undefined {
     const lease = this.leases.get(id);
     if (lease === undefined) return undefined;
     const leftMs = this.primary ? this.deadlineOf(lease) - nowMs : remainingSecondsOf(lease) * 1000;
-    return { ttlSeconds: lease.ttlSeconds, remainingSeconds: Math.trunc(leftMs / 1000) + 0 };
+    // Clients take a negative time for proof that the lease cannot be renewed.
+    const shownMs = this.hasExpired(lease, expiryMs) ? leftMs : Math.max(0, leftMs);
+    return { ttlSeconds: lease.ttlSeconds, remainingSeconds: Math.trunc(shownMs / 1000) + 0 };
   }
 
   // ---- the clock half, on the leader ------------------------------------------------------------
@@ -333,6 +339,33 @@ export class Lessor {
     for (const then of waiting) then(false);
   }
 
+  /**
+   * Called when a renewal arrives. If it is in time, the lease does not expire until the result is
+   * passed to {@link release}, whatever the renewal has to wait for.
+   */
+  hold(id: bigint, expiryMs: number): Lease | undefined {
+    const lease = this.primary ? this.leases.get(id) : undefined;
+    if (lease === undefined || this.deadlineOf(lease) <= expiryMs) return undefined;
+    lease.holds++;
+    return lease;
+  }
+
+  release(lease: Lease | undefined): void {
+    if (lease === undefined) return;
+    lease.holds--;
+    const isPostponed = this.isScheduled(lease) && lease.expiry!.atMs > lease.expiresAtMs;
+    if (isPostponed && lease.holds === 0 && !lease.revoking) this.moveEarlier(lease);
+  }
+
+  private hasExpired(lease: Lease, expiryMs: number): boolean {
+    if (!this.isScheduled(lease)) return false;
+    return lease.revoking || this.withOverlap(lease) + this.holdMsOf(lease) <= expiryMs;
+  }
+
+  private holdMsOf({ holds }: Lease): number {
+    return holds > 0 ? this.options.requestTimeoutMs : 0;
+  }
+
   /** The lease has expired if its deadline is not after `expiryMs`, the time of the expiry clock. */
   renew(id: bigint, nowMs: number, expiryMs = nowMs): RenewResult {
     if (!this.primary) return "not-primary";
@@ -343,7 +376,7 @@ export class Lessor {
       if (lease.remainingTtlSeconds > 0) return "checkpointed";
       this.schedule(lease, nowMs + lease.ttlSeconds * 1000);
     }
-    if (this.deadlineOf(lease) <= expiryMs || lease.revoking) return "expired";
+    if (this.hasExpired(lease, expiryMs)) return "expired";
     if (lease.remainingTtlSeconds > 0 || lease.lastCheckpoint > 0) return "checkpointed";
     lease.expiresAtMs = nowMs + lease.ttlSeconds * 1000;
     if (lease.inheritedSeconds > 0) lease.inheritedSeconds = lease.ttlSeconds;
@@ -372,15 +405,16 @@ export class Lessor {
       const lease = this.expiries.popDue(expiryMs);
       if (lease === undefined) break;
       lease.expiresAtMs = this.withOverlap(lease);
-      if (lease.expiresAtMs > expiryMs) {
-        lease.expiry = this.expiries.push(lease.expiresAtMs, lease);
+      const endMs = lease.expiresAtMs + this.holdMsOf(lease);
+      if (endMs > expiryMs) {
+        lease.expiry = this.expiries.push(endMs, lease);
         continue;
       }
       // A client can grant the ID again. The old deadline would delete the keys of the new lease.
       assert(this.leases.get(lease.id) === lease, "a revoked lease has no deadline");
       assert(this.primary, "only the primary expires leases");
       lease.revoking = true;
-      lease.expiry = this.expiries.push(nowMs + this.options.revokeRetryMs, lease);
+      lease.expiry = this.expiries.push(nowMs + this.options.requestTimeoutMs, lease);
       expired.push(lease.id);
     }
     return expired;
@@ -403,9 +437,9 @@ export class Lessor {
       this.isPromoting || this.expiries.size === (this.primary ? this.leases.size : 0),
       "on the primary every lease has a place among the deadlines, elsewhere none",
     );
-    for (const { expiry, expiresAtMs, revoking } of this.leases.values()) {
+    for (const { expiry, expiresAtMs, revoking, holds } of this.leases.values()) {
       assert(
-        !this.expiries.has(expiry) || revoking || expiry.atMs <= expiresAtMs,
+        !this.expiries.has(expiry) || revoking || holds > 0 || expiry.atMs <= expiresAtMs,
         "a lease is looked at in time",
       );
     }

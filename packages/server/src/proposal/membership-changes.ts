@@ -20,6 +20,8 @@ export interface MembershipChange {
   readonly waiter: ChangeWaiter;
   /** Returns an error if the change would endanger the quorum of the current members. */
   readonly check?: () => Status | undefined;
+  /** When it was first proposed. The request timeout counts from this time. */
+  proposedAtMs?: number;
 }
 
 /** The caller that requested a change. */
@@ -38,7 +40,6 @@ export interface ChangeWaiter {
 interface ProposedChange {
   readonly id: bigint;
   readonly change: MembershipChange;
-  readonly proposedAtMs: number;
   readonly term: number;
   /** Whether the member has skipped entries since, among which the change may be. */
   mayBeInSnapshot: boolean;
@@ -71,7 +72,8 @@ export class MembershipChanges {
       if (!isAdmitted) continue;
       const id = this.ids.whole(this.ids.next());
       const context = change.context === "" ? undefined : utf8Bytes(change.context);
-      this.inFlight = { id, change, proposedAtMs: nowMs, term, mayBeInSnapshot: false };
+      change.proposedAtMs ??= nowMs;
+      this.inFlight = { id, change, term, mayBeInSnapshot: false };
       return new Entry(EntryType.ConfChange, 0, 0, encodeConfChange({ id, type, nodeId, context }));
     }
     return undefined;
@@ -104,11 +106,16 @@ export class MembershipChanges {
 
   /** Drops cancelled changes, and fails a change that was proposed before this time. */
   expire(beforeMs: number): void {
-    this.waiting = this.waiting.filter(({ waiter }) => !waiter.gone);
-    const { inFlight } = this;
-    if (inFlight === undefined) return;
-    if (inFlight.change.waiter.gone) this.inFlight = undefined;
-    else if (inFlight.proposedAtMs < beforeMs) this.take(inFlight.id)?.onRejected(ERRORS.timeout);
+    const isOverdue = ({ proposedAtMs = Number.POSITIVE_INFINITY }: MembershipChange) =>
+      proposedAtMs < beforeMs;
+    const isOver = (change: MembershipChange) => change.waiter.gone || isOverdue(change);
+    const over = this.waiting.filter(isOver);
+    this.waiting = this.waiting.filter((change) => !isOver(change));
+    if (this.inFlight !== undefined && isOver(this.inFlight.change)) {
+      over.push(this.inFlight.change);
+      this.inFlight = undefined;
+    }
+    for (const { waiter } of over) if (!waiter.gone) waiter.onRejected(ERRORS.timeout);
   }
 
   failAll(error: Status): void {

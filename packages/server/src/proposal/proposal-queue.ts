@@ -11,7 +11,7 @@ import type { Proposal } from "./proposal.ts";
 export interface EndOfTerm {
   /** These were not applied, and can be proposed again. */
   readonly repeatable: readonly Proposal[];
-  /** These may be in a snapshot, are detached, or were overtaken by a later write of their client. */
+  /** These may be in a snapshot, allow one attempt, or were overtaken by a later write of their client. */
   readonly unrepeatable: readonly Proposal[];
 }
 
@@ -85,11 +85,11 @@ export class ProposalQueue {
     const unrepeatable: Proposal[] = [];
     const clientsWithLaterWrite = new Set<Proposal["client"]>();
     for (const proposal of this.inFlight.slice(this.head).reverse()) {
-      const { id, client, applied, settled, detached } = proposal;
+      const { id, client, applied, settled, isRepeatable } = proposal;
       if (applied) clientsWithLaterWrite.add(client);
       if (settled) continue;
       if (applied) this.completing.push(proposal);
-      else if (id <= this.lastIdBeforeSnapshot || detached || clientsWithLaterWrite.has(client))
+      else if (id <= this.lastIdBeforeSnapshot || !isRepeatable || clientsWithLaterWrite.has(client))
         unrepeatable.push(proposal);
       else repeatable.push(proposal);
     }

@@ -49,8 +49,8 @@ export interface Proposal {
   readonly client?: object;
   /** The caller has given up. What is not proposed by then need not be. */
   readonly gone?: boolean;
-  /** The caller may have left, and may go on to write elsewhere. It gets no second attempt. */
-  readonly detached?: boolean;
+  /** Whether it may get another attempt: not if the caller may have left and written elsewhere. */
+  readonly isRepeatable: boolean;
   /** Size of the response, and the error, for log lines about slow requests. */
   readonly responseBytes?: number;
   readonly rejection?: string;
@@ -73,6 +73,8 @@ export function bodyOf<F extends RaftField>(field: F, request: RaftBodies[F]): U
  */
 export class InternalProposal<F extends RaftField = RaftField> implements Proposal {
   readonly body: UnencodedBody;
+  /** A decision such as an alarm may be stale in the next term. Its maker decides again. */
+  readonly isRepeatable = false;
   username = "";
   authRevision = 0;
   id = 0;
@@ -85,17 +87,13 @@ export class InternalProposal<F extends RaftField = RaftField> implements Propos
     readonly field: F,
     readonly request: RaftBodies[F],
     private readonly onEnd: (error: Status | undefined) => void,
-    private readonly cause?: { readonly cancelled: boolean; readonly detached?: boolean },
+    private readonly cause?: { readonly cancelled: boolean },
   ) {
     this.body = bodyOf(field, request);
   }
 
   get gone(): boolean {
     return this.cause?.cancelled === true;
-  }
-
-  get detached(): boolean {
-    return this.cause?.detached === true;
   }
 
   /** `authRevision` must be the current revision of the auth store. */

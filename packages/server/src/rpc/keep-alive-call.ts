@@ -14,12 +14,12 @@ import {
   writeVarint,
 } from "@etcd-ts/proto";
 import { PermissionCheck } from "../auth/permission-check.ts";
-import type { ExpiryDelay } from "../leader/expiry-clock.ts";
 import type { LeaderTask } from "../leader/leader-forwarder.ts";
 import type { PeerRequest, PeerResponse } from "../leader/peer-calls.ts";
+import type { Lease } from "../lease/lease.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import { decodeRequest, monitorLeader } from "./admission.ts";
-import { identify } from "./authorization.ts";
+import { identify, isAuthenticatedCall } from "./authorization.ts";
 import { finishRenewal, type RenewalResult, tryRenewal } from "./lease-renewal.ts";
 
 /**
@@ -40,8 +40,8 @@ export class KeepAliveCall implements StreamListener {
   private readonly forgetLeader: () => void;
   /** Requests that are not served yet. */
   private readonly waiting: bigint[] = [];
-  /** One for each request without a response, in order. */
-  private readonly delays: (ExpiryDelay | undefined)[] = [];
+  /** For each request without a response, in order: the lease that it keeps from expiring. */
+  private readonly held: (Lease | undefined)[] = [];
   private isScheduled = false;
   /** Whether the first request waits for the log, or for the leader. */
   private busy = false;
@@ -61,11 +61,16 @@ export class KeepAliveCall implements StreamListener {
     const request = decodeRequest(this.call, LeaseService.methods.leaseKeepAlive, message);
     if (request === undefined) return this.onMalformed();
     this.waiting.push(request.id);
-    // A forged token can make its request wait, and must not delay the expiry of leases.
-    const isUnknown = this.member.auth.enabled && this.call.peer.gate?.isAnonymous === true;
-    this.delays.push(isUnknown ? undefined : this.member.expiryClock.delay());
+    this.held.push(this.hold(request.id));
     if (this.waiting.length >= this.waitingMax) this.call.pause();
     if (!this.busy) this.scheduleRenewals();
+  }
+
+  private hold(id: bigint): Lease | undefined {
+    const { member, call } = this;
+    // A forged token can make its request wait, and must not delay the expiry of a lease.
+    const isTrusted = !member.auth.enabled || isAuthenticatedCall(member, call.peer, call.metadata);
+    return isTrusted ? member.lessor.hold(id, member.expiryClock.timeMs) : undefined;
   }
 
   private onMalformed(): void {
@@ -86,7 +91,7 @@ export class KeepAliveCall implements StreamListener {
 
   private release(): void {
     this.waiting.length = 0;
-    for (const delay of this.delays.splice(0)) delay?.end();
+    for (const lease of this.held.splice(0)) this.member.lessor.release(lease);
     this.forgetLeader();
   }
 
@@ -184,7 +189,7 @@ export class KeepAliveCall implements StreamListener {
 
   private respond(id: bigint, ttlSeconds: number): void {
     const { response, call } = this;
-    this.delays.shift()?.end();
+    this.member.lessor.release(this.held.shift());
     const hasRoom = call.sendInto(response.of(id, ttlSeconds), writeResponse, response);
     if (hasRoom) return;
     this.full = true;

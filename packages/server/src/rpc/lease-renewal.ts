@@ -12,15 +12,10 @@ export type RenewalResult =
 
 /**
  * `onEnd` is called once, at the end of this turn at the earliest, because the time is only exact
- * then.
+ * then. The caller holds the lease meanwhile (`Lessor.hold`).
  */
 export function renewLease(member: ServedMember, id: bigint, onEnd: (outcome: RenewalResult) => void): void {
-  const delay = member.expiryClock.delay();
-  const end = (outcome: RenewalResult) => {
-    delay.end();
-    onEnd(outcome);
-  };
-  renew(member, id, end, false);
+  renew(member, id, onEnd, false);
 }
 
 /** Must be called at the end of a turn. */
@@ -76,10 +71,12 @@ export function finishRenewal(
 function clearCheckpoint(member: ServedMember, id: bigint, onEnd: (error: Status | undefined) => void): void {
   const request = createLeaseCheckpointRequest({ checkpoints: [{ id, remainingTtl: 0 }] });
   const onCleared = member.lessor.checkpoints.clearing(id);
-  member.propose(
-    new InternalProposal(RaftRequestField.leaseCheckpoint, request, (error) => {
-      if (error === undefined) onCleared();
-      onEnd(error);
-    }),
-  );
+  const { term } = member.status;
+  const proposal = new InternalProposal(RaftRequestField.leaseCheckpoint, request, (error) => {
+    if (error === undefined) onCleared();
+    // The renewal continues at the next leader.
+    const isDeposed = member.status.term !== term || member.status.leader !== member.id;
+    onEnd(error !== undefined && isDeposed ? ERRORS.notPrimaryLessor : error);
+  });
+  member.propose(proposal);
 }

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { EncodeInto, StreamCall, StreamListener } from "@etcd-ts/grpc";
 import { decodeLeaseKeepAliveResponse, ERRORS, encodeLeaseKeepAliveRequest } from "@etcd-ts/proto";
-import { ExpiryDelay } from "../leader/expiry-clock.ts";
 import type { LeaderTask } from "../leader/leader-forwarder.ts";
 import type { RenewResult } from "../lease/lessor.ts";
 import { ServerMetrics } from "../metrics/server-metrics.ts";
@@ -20,7 +19,7 @@ class Fixture {
   /** Work for the leader. While the door is shut, another member is the leader. */
   readonly tasks: LeaderTask[] = [];
   readonly leadership = { isCertain: true };
-  readonly delay = new ExpiryDelay(0, 0);
+  readonly held = new Set<bigint>();
   /** At the barrier. */
   readonly reads: Read[] = [];
   private turns: (() => void)[] = [];
@@ -32,12 +31,7 @@ class Fixture {
       isLearner: false,
       hasLeader: true,
       leadership: this.leadership,
-      expiryClock: {
-        delay: () => {
-          this.delay.pending++;
-          return this.delay;
-        },
-      },
+      expiryClock: { timeMs: 0 },
       forwarder: { send: (task: LeaderTask) => this.tasks.push(task) },
       auth: { enabled: false },
       nowMs: 0,
@@ -45,6 +39,8 @@ class Fixture {
       store: { currentRevision: 3, headerSize: () => 0, writeHeader: (_: Uint8Array, at: number) => at },
       lessor: {
         renew: (id: bigint) => this.outcomes.get(id) ?? "not-found",
+        hold: (id: bigint) => this.held.add(id) && id,
+        release: (id: bigint) => this.held.delete(id),
         whenRemoved: (_: bigint, then: (gone: boolean) => void) => this.removals.push(then),
       },
       atTurnEnd: (then: () => void) => this.turns.push(then),
@@ -144,14 +140,14 @@ test("a keep-alive of an expired lease waits for its revocation, and later reque
   assert.deepEqual(fixture.responses, ["7 0", "8 60"]);
 });
 
-test("each keep-alive request delays the expiry until its response, or until its stream fails", () => {
+test("each keep-alive request holds its lease until its response, or until its stream fails", () => {
   const fixture = new Fixture();
   fixture.outcomes.set(7n, 30).set(8n, "not-primary");
   fixture.invoke(7n, 8n, 9n);
   fixture.turn();
-  assert.equal(fixture.delay.pending, 2);
+  assert.deepEqual([...fixture.held], [8n, 9n]);
   fixture.tasks[0]!.fail(ERRORS.timeout);
-  assert.equal(fixture.delay.pending, 0);
+  assert.equal(fixture.held.size, 0);
 });
 
 test("a follower forwards keep-alives to the leader, and responses keep their order", () => {

@@ -92,8 +92,8 @@ class TimeToLiveRead implements Read, LeaderTask {
   }
 
   runLocally(): void {
-    const { lessor, nowMs } = this.member;
-    const status = lessor.status(this.lease, nowMs);
+    const { lessor, nowMs, expiryClock } = this.member;
+    const status = lessor.status(this.lease, nowMs, expiryClock.timeMs);
     this.respond(status, this.withKeys ? lessor.keysOf(this.lease) : []);
   }
 

@@ -67,8 +67,8 @@ export class UnaryProposal implements Proposal {
     return this.call.cancelled;
   }
 
-  get detached(): boolean {
-    return this.call.detached === true;
+  get isRepeatable(): boolean {
+    return this.call.detached !== true;
   }
 
   get client(): object {

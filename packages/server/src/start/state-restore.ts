@@ -147,7 +147,7 @@ export class StateRestore {
     const { heartbeatMs, electionMs } = this.settings;
     return {
       ttlSecondsMin: Math.ceil((Math.floor((3 * this.electionTicks) / 2) * heartbeatMs) / 1000),
-      revokeRetryMs: requestTimeoutMs(electionMs),
+      requestTimeoutMs: requestTimeoutMs(electionMs),
       checkpointIntervalMs: this.settings.leaseCheckpointIntervalMs,
       persistsCheckpoints: () => this.settings.leaseCheckpointPersist || this.clusterKeepsCheckpoints(),
     };
