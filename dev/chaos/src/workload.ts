@@ -178,11 +178,16 @@ export class Workload {
   /** A renewal counts from when it was sent: the response may have been delayed. */
   private async renew(lease: LeaseHistory): Promise<void> {
     const sentAtMs = performance.now();
-    const { user } = this.anyMachine();
+    const { user, program } = this.anyMachine();
     const response = await attempt(user.call(LeaseService.methods.leaseKeepAlive, { id: lease.id }, 1000));
     if (response === undefined) return;
-    if (response.ttl > 0) lease.renewedAtMs.push(sentAtMs);
-    else lease.lostAtMs ??= performance.now();
+    if (response.ttl > 0) return void lease.renewedAtMs.push(sentAtMs);
+    lease.lostAtMs ??= performance.now();
+    // A deposed upstream leader does this to leases that its successor has granted.
+    if (performance.now() < lease.renewedAtMs.at(-1)! + lease.ttlSeconds * 1000)
+      console.log(
+        `  ${program}, in term ${response.header?.raftTerm}, reports the live lease ${lease.id} as expired`,
+      );
   }
 
   private async accessWithoutPermission(): Promise<void> {

@@ -199,6 +199,16 @@ test("a write whose client may have left gets no new attempt", () => {
   assert.deepEqual([outcomeOf(script, call), revision()], [ERRORS.timeoutDueToLeaderFail, 1]);
 });
 
+test("a write whose client may have left is not proposed after it has waited for a leader", () => {
+  const { script, cluster, follower, revision } = started();
+  cluster.isolate(follower);
+  script.until(() => !follower.simulated.member!.hasLeader);
+  const call = begin(follower, PUT, { ...asRoot(), isDetached: () => true });
+  script.pass(2 * HEARTBEAT_MS);
+  cluster.network.heal();
+  assert.deepEqual([outcomeOf(script, call), revision()], [ERRORS.contextCanceled, 1]);
+});
+
 for (const stage of ["joins", "waits"]) {
   test(`a Lock call that is canceled while it ${stage} does not take the lock from its client's next call`, () => {
     const { script, cluster, leader, follower, other } = started();

@@ -36,6 +36,7 @@ export interface CallOrigin {
   hold?(bytes: number): void;
   /** Returns the call's `detached`. Default: false. */
   isDetached?(): boolean;
+  readonly isCleanup?: boolean;
   /** Set to the user name when the handler has identified the caller. */
   caller?: string;
 }
@@ -98,6 +99,10 @@ abstract class LocalCall {
 
   get detached(): boolean {
     return this.origin.isDetached?.() ?? false;
+  }
+
+  get isCleanup(): boolean {
+    return this.origin.isCleanup === true;
   }
 
   get caller(): string {

@@ -70,6 +70,8 @@ export interface Call {
   readonly cancelled: boolean;
   /** The client may have left without cancelling the call. Only an in-process call can tell. */
   readonly detached?: boolean;
+  /** No client waits for this in-process call, which cleans up after another. */
+  readonly isCleanup?: boolean;
   /** Completed, failed or cancelled. */
   readonly finished: boolean;
   /** For the service: any data of this call. */

@@ -77,6 +77,11 @@ const RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
  */
 const IDLE_TIMEOUT_MS = 4500;
 const HANDSHAKE_TIMEOUT_MS = 10_000;
+/**
+ * TCP probes an idle connection after this time. If the peer's reset is lost, nothing else ends the
+ * wait for the response to a snapshot, and the leader sends that follower no entries meanwhile.
+ */
+const KEEP_ALIVE_MS = 5000;
 const TIMED_OUT = new Error("i/o timeout");
 
 export class PeerClient {
@@ -210,8 +215,8 @@ export class PeerClient {
     return pool;
   }
 
-  private dial({ address, tls, proxy }: Route): Promise<Socket> {
-    return dial(address, {
+  private async dial({ address, tls, proxy }: Route): Promise<Socket> {
+    const socket = await dial(address, {
       connectTimeoutMs: this.connecting.dialTimeoutMs,
       handshakeTimeoutMs: HANDSHAKE_TIMEOUT_MS,
       localAddress: this.connecting.localAddress,
@@ -220,6 +225,7 @@ export class PeerClient {
       allowStaleDns: true,
       signal: this.closing.signal,
     });
+    return socket.setKeepAlive(true, KEEP_ALIVE_MS);
   }
 }
 

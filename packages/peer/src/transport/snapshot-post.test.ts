@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
-import type { AddressInfo } from "node:net";
+import { type AddressInfo, Socket } from "node:net";
 import { Readable } from "node:stream";
 import { test } from "node:test";
 import { Message, MessageType } from "@etcd-ts/proto";
@@ -39,4 +39,10 @@ test("a snapshot fails if the member never responds, or stops reading the databa
   });
   assert.deepEqual(await postTo(() => {}, endless), timeout);
   assert.ok(endless.destroyed);
+});
+
+test("the connection of a snapshot uses TCP keep-alive, so that a lost reset is noticed", async (t) => {
+  const setKeepAlive = t.mock.method(Socket.prototype, "setKeepAlive");
+  await postTo((request) => request.resume(), Readable.from([Buffer.alloc(1000)]));
+  assert.deepEqual(setKeepAlive.mock.calls.at(-1)?.arguments, [true, 5000]);
 });

@@ -100,7 +100,7 @@ export class LocalClient {
    */
   cleanUp(request: TxnRequest): void {
     const { metadata, peer, hold } = this.origin;
-    const origin = { metadata, peer, hold: hold!, isDetached: () => true };
+    const origin = { metadata, peer, hold: hold!, isCleanup: true };
     unaryOperation(this.router, origin, KVService.methods.txn, request)(() => {});
   }
 

@@ -142,11 +142,13 @@ export class WritePath {
     if (!this.leaderAccepts) return;
     const { raft, nowMs, requestTimeoutMs } = this.context;
     for (const forwarded of this.forwarded.takeSince(nowMs - requestTimeoutMs)) {
-      const { entries, term } = forwarded;
+      const { entries, term, sinceMs } = forwarded;
       // The sender proposes these again, so they would be applied twice.
       if (term !== 0 && !raft.leadsIn(term)) continue;
-      // Raft would ignore a change while another is pending, and its sender would time out.
-      if (raft.hasPendingConfChange && entries.some(({ type }) => type === EntryType.ConfChange)) {
+      // Raft would ignore a change while another is pending, and its sender would time out. The wait
+      // is short, because this member would not learn of a cancellation.
+      const mayWait = raft.hasPendingConfChange && nowMs - sinceMs < this.electionMs;
+      if (mayWait && entries.some(({ type }) => type === EntryType.ConfChange)) {
         this.forwarded.add(forwarded);
         continue;
       }
@@ -193,11 +195,13 @@ export class WritePath {
    * Fails queued proposals that were cancelled, are denied now, or belong to an ended leadership.
    */
   private dropObsolete(): void {
-    const { raft } = this.context;
-    const isObsolete = ({ gone, leaderTerm }: Proposal) =>
-      gone === true || (leaderTerm !== undefined && !raft.leadsIn(leaderTerm));
-    for (const proposal of this.queue.takeWhere(isObsolete))
-      this.giveUp(proposal, proposal.gone ? ERRORS.contextCanceled : ERRORS.notLeader);
+    const { raft, nowMs, options } = this.context;
+    // A client that has only half-closed its connection cannot be told from one that has left.
+    const isCanceled = ({ gone, detached, proposedAtMs }: Proposal) =>
+      gone === true || (nowMs - proposedAtMs > options.heartbeatMs && detached === true);
+    const isStale = ({ leaderTerm }: Proposal) => leaderTerm !== undefined && !raft.leadsIn(leaderTerm);
+    for (const proposal of this.queue.takeWhere((queued) => isCanceled(queued) || isStale(queued)))
+      this.giveUp(proposal, isStale(proposal) ? ERRORS.notLeader : ERRORS.contextCanceled);
     if (!this.context.state.auth.enabled) return;
     for (const proposal of this.queue.takeWhere((queued) => this.denialOf(queued) !== undefined))
       settleWithError(proposal, this.denialOf(proposal)!);

@@ -49,7 +49,9 @@ export interface Proposal {
   readonly client?: object;
   /** The caller has given up. What is not proposed by then need not be. */
   readonly gone?: boolean;
-  /** Whether it may get another attempt: not if the caller may have left and written elsewhere. */
+  /** The caller may have given up, and may go on to write elsewhere. */
+  readonly detached?: boolean;
+  /** Whether it may get another attempt after a change of leader. */
   readonly isRepeatable: boolean;
   /** Size of the response, and the error, for log lines about slow requests. */
   readonly responseBytes?: number;

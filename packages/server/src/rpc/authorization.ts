@@ -391,6 +391,12 @@ export function authorizeChange(member: ServedMember, call: Call, then: () => vo
   else afterReadBarrier(member, call, () => authorize(member, call, "admin", then));
 }
 
+/** The caller, if this member knows it and can check its permissions without any wait. */
+export function knownIdentity(member: ServedMember, call: Credentials): Identity | undefined {
+  const found = lookUpCaller(member, call, member.nowMs);
+  return "user" in found && member.auth.preparationFor(found.user) === undefined ? found : undefined;
+}
+
 /** Returns an error unless the caller, who was authorized before, is still an administrator. */
 export function adminError(member: ServedMember, call: Credentials): Status | undefined {
   const found = lookUpCaller(member, call, Number.NEGATIVE_INFINITY);

@@ -19,7 +19,7 @@ import type { PeerRequest, PeerResponse } from "../leader/peer-calls.ts";
 import type { Lease } from "../lease/lease.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import { decodeRequest, monitorLeader } from "./admission.ts";
-import { identify, isAuthenticatedCall } from "./authorization.ts";
+import { identify, knownIdentity } from "./authorization.ts";
 import { finishRenewal, type RenewalResult, tryRenewal } from "./lease-renewal.ts";
 
 /**
@@ -66,11 +66,15 @@ export class KeepAliveCall implements StreamListener {
     if (!this.busy) this.scheduleRenewals();
   }
 
+  /** A client can make its own requests wait, so only one that may renew a lease can hold it. */
   private hold(id: bigint): Lease | undefined {
-    const { member, call } = this;
-    // A forged token can make its request wait, and must not delay the expiry of a lease.
-    const isTrusted = !member.auth.enabled || isAuthenticatedCall(member, call.peer, call.metadata);
-    return isTrusted ? member.lessor.hold(id, member.expiryClock.timeMs) : undefined;
+    const { auth, lessor, expiryClock } = this.member;
+    if (auth.enabled) {
+      const identity = knownIdentity(this.member, this.call);
+      if (identity === undefined || new PermissionCheck(auth, lessor, identity).endOfLease(id) !== undefined)
+        return undefined;
+    }
+    return lessor.hold(id, expiryClock.timeMs);
   }
 
   private onMalformed(): void {

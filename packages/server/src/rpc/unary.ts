@@ -68,7 +68,11 @@ export class UnaryProposal implements Proposal {
   }
 
   get isRepeatable(): boolean {
-    return this.call.detached !== true;
+    return !this.detached && this.call.isCleanup !== true;
+  }
+
+  get detached(): boolean {
+    return this.call.detached === true;
   }
 
   get client(): object {
