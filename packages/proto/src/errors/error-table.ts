@@ -355,7 +355,7 @@ export const ERRORS = {
     code: Code.FailedPrecondition,
     message: "etcdserver: not leader",
   }),
-  /** during a linearizable read, TimeToLive */
+  /** a RangeStream during a snapshot's installation; upstream: any linearizable read */
   leaderChanged: row({
     // ErrGRPCLeaderChanged
     code: Code.Unavailable,
@@ -383,7 +383,7 @@ export const ERRORS = {
     retry: "reads",
     message: "etcdserver: request timed out",
   }),
-  /** a write that a dead leader took, or that came just before this member was elected */
+  /** a write that cannot be proposed again after a change of leader */
   timeoutDueToLeaderFail: row({
     // ErrGRPCTimeoutDueToLeaderFail
     code: Code.Unavailable,

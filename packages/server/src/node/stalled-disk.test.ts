@@ -80,8 +80,8 @@ test("a write is dropped if its caller cancels before it is proposed", () => {
   const outcomes: (Status | undefined)[] = [];
   const put = (gone: boolean) => {
     const request = createPutRequest({ key: utf8Bytes("k") });
-    const proposal = new InternalProposal(RaftRequestField.put, request, (error) => outcomes.push(error));
-    lone.member.propose(Object.assign(proposal, { gone }));
+    const onEnd = (error: Status | undefined) => outcomes.push(error);
+    lone.member.propose(new InternalProposal(RaftRequestField.put, request, onEnd, { cancelled: gone }));
   };
   const revision = lone.member.store.currentRevision;
   for (const gone of [true, false, true]) put(gone);
