@@ -93,12 +93,16 @@ export const AVAILABILITY_SCENES = {
     ];
   },
 
-  /** Only the first false hint may restart the lease, although it outlives ten election timeouts. */
+  /**
+   * Only one election may restart the lease, although it outlives ten election timeouts. The first
+   * hint need not cause it.
+   */
   "rejected repeatedly"(scene: Scene): string[] {
     const { script, random } = scene;
-    const { cluster } = script;
+    const { cluster, scheduler, observer } = script;
     const lease = grant(scene, 1n, 12);
-    return checkEnd(scene, lease, (lease.ttlSeconds + 3) * 1000, () => {
+    const { terms } = observer.leaders;
+    const rejectLeader = () => {
       const { leader } = script;
       cluster.reject(
         leader,
@@ -107,7 +111,14 @@ export const AVAILABILITY_SCENES = {
       script.pass(200 + random.below(200));
       cluster.network.heal();
       script.pass(2 * ELECTION_MS);
-    });
+    };
+    const deadlineMs = scheduler.nowMs + lease.ttlSeconds * 1000;
+    let restartMs = scheduler.nowMs;
+    while (observer.leaders.terms === terms && scheduler.nowMs < deadlineMs) {
+      restartMs = scheduler.nowMs;
+      rejectLeader();
+    }
+    return checkEnd(scene, lease, restartMs + (lease.ttlSeconds + 3) * 1000 - scheduler.nowMs, rejectLeader);
   },
 
   /** The members are far apart, so the leader can return between a pre-vote and its vote. */
