@@ -3,7 +3,7 @@
  * although they run between its slices.
  *
  * A small write's changes wait for its end. That would be too long a turn for a large one, so it
- * changes copies as it goes, and readers keep the originals until it ends.
+ * changes copies as it goes, and readers keep the previous keys until it ends.
  */
 
 import { assert, ClientIdMap } from "@etcd-ts/base";
@@ -23,11 +23,11 @@ export class Attachments {
   private isWriting = false;
   private deferred: Change[] = [];
   /** The keys that leases had before the large write in progress. */
-  private originals: ClientIdMap<{ readonly keys: AttachedKeys | undefined }> | undefined;
+  private previous: ClientIdMap<{ readonly keys: AttachedKeys | undefined }> | undefined;
 
   /** The keys of the lease after the last complete write. Undefined if it has none. */
   keysOf(lease: Lease): AttachedKeys | undefined {
-    return (this.originals?.get(lease.id) ?? lease).keys;
+    return (this.previous?.get(lease.id) ?? lease).keys;
   }
 
   beginWrite(): void {
@@ -40,20 +40,20 @@ export class Attachments {
     if (!this.isWriting) return applyChange({ lease, key, isAttached });
     this.deferred.push({ lease, key, isAttached });
     if (this.deferred.length <= DEFERRED_MAX) return;
-    for (const change of this.deferred) this.keepOriginal(change.lease);
+    for (const change of this.deferred) this.keepPrevious(change.lease);
     this.applyDeferred();
   }
 
   endWrite(): void {
     if (this.deferred.length > 0) this.applyDeferred();
-    this.originals = undefined;
+    this.previous = undefined;
     this.isWriting = false;
   }
 
-  private keepOriginal(lease: Lease): void {
-    this.originals ??= new ClientIdMap();
-    if (this.originals.has(lease.id)) return;
-    this.originals.set(lease.id, { keys: lease.keys });
+  private keepPrevious(lease: Lease): void {
+    this.previous ??= new ClientIdMap();
+    if (this.previous.has(lease.id)) return;
+    this.previous.set(lease.id, { keys: lease.keys });
     lease.keys = lease.keys?.copy();
   }
 
