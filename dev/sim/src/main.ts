@@ -38,7 +38,7 @@ import { SeedSearch } from "./cluster/seed-search.ts";
 import { searchImages } from "./crash-images/image-search.ts";
 import { LOADS } from "./crash-images/loads.ts";
 import { printDamageTable } from "./damage/damage-table.ts";
-import { CLUSTER_BUGS, PLANTED_BUGS } from "./planted-bugs.ts";
+import { CLUSTER_BUGS, PLANTED_BUGS, READER_BUGS } from "./planted-bugs.ts";
 import { record } from "./recorded-log/recorded-log.ts";
 import { RECOVERY_BUGS } from "./recovery/recovery-bugs.ts";
 import { runRecovery } from "./recovery/run-recovery.ts";
@@ -187,7 +187,7 @@ async function runSeeds(
 }
 
 function runImages(): void {
-  const bug = oneOf("bug", values.bug, PLANTED_BUGS);
+  const bug = oneOf("bug", values.bug, [...PLANTED_BUGS, ...READER_BUGS]);
   const load = oneOf(
     "load",
     values.load,

@@ -150,4 +150,11 @@ export const CLUSTER_BUGS: readonly ClusterBug[] = [
   "auth-not-in-snapshot",
 ];
 
-export type PlantedBug = MemberBug | ClusterBug;
+/** These bugs need overlapping readers, which the crash images' load `readers` has. */
+export type ReaderBug =
+  /** A reader does not keep the nodes that its own transaction wrote. */
+  "write-time-off-by-one";
+
+export const READER_BUGS: readonly ReaderBug[] = ["write-time-off-by-one"];
+
+export type PlantedBug = MemberBug | ClusterBug | ReaderBug;

@@ -29,7 +29,8 @@ const FETCH_MS_MAX = 40;
 const SLOW_FETCH_MS_MAX = 800;
 const PAGES_MS_MAX = 5;
 
-interface FreedPages {
+interface FreeListInside {
+  readonly writeTimes: { of(page: number): number };
   freed(transaction: number, page: number, pages: number): void;
   giveBack(page: number, pages: number): void;
 }
@@ -58,11 +59,11 @@ export class SimulatedDatabase implements DatabasePort {
   ) {}
 
   commit(batch: CommitBatch): void {
-    const posted =
-      this.bug === "early-page-reuse" ? { ...batch, oldestReader: Number.MAX_SAFE_INTEGER } : batch;
+    const posted = this.bug === "early-page-reuse" ? { ...batch, readers: [] } : batch;
     this.isCommitting = true;
     this.clock.withinOfDisk(COMMIT_MS_MAX, () => {
       if (this.bug === "page-reused-at-once") this.reusePagesAtOnce();
+      if (this.bug === "write-time-off-by-one") this.postdateNodes();
       const report = this.storage.commit(posted);
       if (this.defragmenting === undefined) this.storage.work();
       this.report({ kind: "backend-committed", report });
@@ -172,8 +173,19 @@ export class SimulatedDatabase implements DatabasePort {
 
   /** The planted bug: pages that a commit frees are available at once. */
   private reusePagesAtOnce(): void {
-    const { freeList } = (this.storage.committer.database as unknown as { store: { freeList: FreedPages } })
-      .store;
+    const { freeList } = this;
     freeList.freed = (_transaction, page, pages) => freeList.giveBack(page, pages);
+  }
+
+  /** The planted bug: a node counts as written by the transaction after its own. */
+  private postdateNodes(): void {
+    const { writeTimes } = this.freeList;
+    const { of } = Object.getPrototypeOf(writeTimes) as typeof writeTimes;
+    writeTimes.of = (page) => of.call(writeTimes, page) + 1;
+  }
+
+  private get freeList(): FreeListInside {
+    return (this.storage.committer.database as unknown as { store: { freeList: FreeListInside } }).store
+      .freeList;
   }
 }

@@ -9,7 +9,7 @@ import { assert, type Random } from "@etcd-ts/base";
 import type { Router } from "@etcd-ts/grpc";
 import type { Message } from "@etcd-ts/proto";
 import type { Member, MemberEvent, TurnLoop } from "@etcd-ts/server";
-import type { CommittedRoot, PageStream } from "@etcd-ts/storage";
+import type { CommittedRoot, NodeFile, PageStream } from "@etcd-ts/storage";
 import type { FaultyDisk } from "@etcd-ts/storage/testing";
 import { ALONE, MemberIncarnation, type MemberPlace } from "./member-incarnation.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
@@ -119,6 +119,10 @@ export class SimulatedMember {
   /** Opens the database at this root for sending. Undefined if the member is down. */
   openSnapshot(root: CommittedRoot): PageStream | undefined {
     return this.incarnation?.storage.snapshot(root);
+  }
+
+  fileOf(root: CommittedRoot): NodeFile | undefined {
+    return this.incarnation?.storage.fileOf(root);
   }
 
   /** Runs `step` in the member's process. A turn follows. */

@@ -16,6 +16,7 @@ type Shown = readonly [bug: PlantedBug, load: string, words: RegExp];
 const SHOWN_SOON: readonly Shown[] = [
   ["sync-skipped", "first-start", /db is not a database/],
   ["response-before-sync", "puts", /the revision fell/],
+  ["write-time-off-by-one", "readers", /of the pinned transaction \d+ was overwritten/],
 ];
 const SHOWN_LATE: readonly Shown[] = [
   ["directory-sync-skipped", "segments-and-snapshots", /the revision fell/],

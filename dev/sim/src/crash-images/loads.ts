@@ -22,6 +22,8 @@ export interface Load {
   readonly groupKeys: number;
   /** The longest time from the start, or from the last defragmentation, to the next one. */
   readonly defragmentationPauseMs?: number;
+  /** Whether readers pin trees at random, and verify that these do not change. */
+  readonly hasReaders?: boolean;
   /** Creates the directory that exists at the beginning. Undefined: there is none. */
   before?(): FaultyDisk;
   phases(random: Random): readonly Phase[];
@@ -93,6 +95,16 @@ export const LOADS: readonly Load[] = [
       "stop",
     ),
   ]),
+  {
+    ...load("readers", 24, (random) => [
+      { calls: ofClients((i) => lateCompactions(random, i)), end: "kill", boots: true },
+      once(
+        ofClients((i) => puts(random, `k${i}/`, 60, 6_000)),
+        "kill",
+      ),
+    ]),
+    hasReaders: true,
+  },
 ];
 
 function load(name: string, groupKeys: number, phases: (random: Random) => readonly Phase[]): Load {
@@ -130,5 +142,12 @@ function deletes(random: Random, client: number, groupKeys: number): Call[] {
 function compactions(random: Random, client: number): Call[] {
   return puts(random, `k${client}/`, 80, 400).flatMap((put, i): Call[] =>
     i % 10 === 9 ? [put, { kind: "compact", revision: i * CLIENTS - 20 + random.below(20) }] : [put],
+  );
+}
+
+/** The compactions keep the history of several commits, so nodes belong to several trees. */
+function lateCompactions(random: Random, client: number): Call[] {
+  return puts(random, `k${client}/`, 400, 2_000).flatMap((put, i): Call[] =>
+    i > 30 && i % 10 === 0 ? [put, { kind: "compact", revision: (i - 30) * CLIENTS }] : [put],
   );
 }

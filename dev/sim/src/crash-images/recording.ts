@@ -5,6 +5,7 @@
 
 import { SeededRandom } from "@etcd-ts/base";
 import { type DiskOperation, FaultyDisk } from "@etcd-ts/storage/testing";
+import { PinnedTrees } from "../checkers/pinned-trees.ts";
 import { readRecords } from "../checkers/record.ts";
 import { diskFault } from "../disk-fault.ts";
 import type { PlantedBug } from "../planted-bugs.ts";
@@ -20,6 +21,8 @@ export interface Recording {
   readonly operations: readonly DiskOperation[];
   /** The disk before the first change. */
   readonly before: FaultyDisk;
+  /** What the readers found, and after how many changes. */
+  readonly faults: readonly { readonly point: number; readonly text: string }[];
   /** What clients had sent and received after this many changes. */
   historyAt(operations: number): History;
 }
@@ -42,15 +45,25 @@ export function record(
   const member = new SimulatedMember(scheduler, disk, random, bug);
   member.defragmentationPauseMs = load.defragmentationPauseMs ?? member.defragmentationPauseMs;
   addFound(history, before);
+  const faults: Recording["faults"][number][] = [];
+  const onFault = (text: string) => void faults.push({ point: disk.operations.length, text });
   member.boot();
   for (const phase of load.phases(random)) {
     const callers = phase.calls.map((calls) => new Caller(scheduler, member, calls, history));
+    const readers = load.hasReaders ? new PinnedTrees(scheduler, member, random, onFault) : undefined;
     runUntil(scheduler, () => callers.every((caller) => caller.done));
+    readers?.stop();
     if (phase.end === "kill") member.kill();
     else member.stopCleanly();
     if (phase.boots) member.boot();
   }
-  return { load, operations: disk.operations, before, historyAt: (operations) => history.at(operations) };
+  return {
+    load,
+    operations: disk.operations,
+    before,
+    faults,
+    historyAt: (operations) => history.at(operations),
+  };
 }
 
 /** The contents of an existing directory count as acknowledged before the first change. */

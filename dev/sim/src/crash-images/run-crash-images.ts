@@ -63,6 +63,8 @@ export function checkRecording(
   options: Omit<CrashImageOptions, "loads">,
   result: CrashImageResult,
 ): void {
+  for (const { point, text } of recording.faults)
+    result.faults.push({ load: recording.load.name, seed: options.seed, point, loss: "kept", texts: [text] });
   const builder = new ImageBuilder(recording);
   for (const point of pointsOf(recording.operations, options)) {
     if (!options.continues() || result.faults.length >= (options.faultsMax ?? FAULTS_MAX)) return;

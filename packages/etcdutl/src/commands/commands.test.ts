@@ -92,7 +92,7 @@ function writeDatabase(path: string, compactedAt?: number, add?: (packer: Operat
   packer.put(BUCKETS.indexOf("members"), utf8Bytes("1"), utf8Bytes('{"id":1,"peerURLs":["http://x:1"]}'));
   add?.(packer);
   committer.database.apply(packer.finish());
-  committer.database.commit({ oldestReader: 0 });
+  committer.database.commit({ readers: [] });
   committer.close();
 }
 

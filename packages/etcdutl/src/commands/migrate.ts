@@ -163,7 +163,7 @@ function setVersion(committer: Committer, version: Version): void {
   else packer.delete(META, STORAGE_VERSION);
   const { database } = committer;
   database.apply(packer.finish());
-  database.commit({ oldestReader: database.transaction });
+  database.commit({ readers: [] });
 }
 
 // Finds the oldest release that understands the entries of a log after its last snapshot

@@ -66,7 +66,7 @@ function copy(salvage: Salvage, disk: RealDisk, path: string): Counts {
   let revision = 0;
   const commit = () => {
     database.apply(packer.finish());
-    database.commit({ oldestReader: Number.POSITIVE_INFINITY });
+    database.commit({ readers: [] });
   };
   const put = (bucket: BucketName, key: Uint8Array, value: Uint8Array) => {
     if (bucket === "key" || (bucket === "meta" && /CompactRev$/.test(utf8String(key))))

@@ -84,7 +84,7 @@ function rewriteDatabase(disk: Disk, path: string, members: readonly MemberRecor
     put("meta", "term", uint64(FIRST_TERM));
     const { database } = committer;
     database.apply(packer.finish());
-    database.commit({ oldestReader: database.transaction });
+    database.commit({ readers: [] });
   } finally {
     committer.close();
   }

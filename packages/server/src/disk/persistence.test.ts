@@ -17,7 +17,7 @@ class Fixture {
     if (this.inFlight !== undefined || !isNew) return undefined;
     this.inFlight = this.consistentIndex;
     this.pendingOperations = 0;
-    return { id: 1, chunks: [], oldestReader: 0, file: 1 };
+    return { id: 1, chunks: [], readers: [], file: 1 };
   }
 
   turn(): CommitBatch | undefined {

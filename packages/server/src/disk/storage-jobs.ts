@@ -4,7 +4,7 @@
  * pins a root, sends commands, and passes the results on.
  *
  * A snapshot is read one chunk at a time, so a slow client costs the memory of one chunk. As in
- * upstream, its pages are not reused until it ends, and a slow snapshot is logged.
+ * upstream, the pages of its tree are kept until it ends, and a slow snapshot is logged.
  *
  * Not responsible for: the content of a chunk, threads, and files.
  */

@@ -446,7 +446,7 @@ test("the workload of the planted bugs passes without them", () => {
 });
 
 test("the model catches the reuse of pages that a view still reads", () => {
-  assert.ok(caught({ batch: (batch) => ({ ...batch, oldestReader: Infinity }) }) > SEEDS / 4);
+  assert.ok(caught({ batch: (batch) => ({ ...batch, readers: [] }) }) > SEEDS / 4);
 });
 
 test("the model catches dropping an overlay part before the root moves", () => {

@@ -233,11 +233,11 @@ export interface CommitBatch {
   /** Whole operations in shared memory. Neither side changes them any more. */
   readonly chunks: readonly Uint8Array[];
   /**
-   * The oldest transaction of `file` that anything still reads: the loop, a view, a fetch or a
-   * pinned root. Pages that were freed by transactions up to it may be overwritten.
+   * All transactions of `file` that anything still reads: the loop, a view, a fetch or a pinned
+   * root. The pages of any other tree may be overwritten, even if an older one is read.
    */
-  readonly oldestReader: number;
-  /** The file that the loop reads. In any other file nothing may be overwritten. */
+  readonly readers: readonly number[];
+  /** The file that the loop reads. */
   readonly file: number;
   /** The member whose commit this is. */
   readonly writerId?: bigint | undefined;

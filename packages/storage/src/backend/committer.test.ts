@@ -176,7 +176,7 @@ test("a consistent index of a wrong length is rejected", () => {
   const packer = new OperationPacker();
   packer.put(BUCKETS.indexOf("meta"), utf8Bytes("consistent_index"), utf8Bytes("five"));
   database.apply(packer.finish());
-  database.commit({ oldestReader: database.transaction });
+  database.commit({ readers: [] });
   database.close();
   assert.throws(
     () => Committer.open(disk, PATH, { sync: true }),

@@ -139,11 +139,12 @@ export class Committer {
     for (const chunk of batch.chunks) database.apply(chunk);
     // failpoint: afterStartDBTxn
     const takeMs = nowMs() - beganAtMs;
-    // What the loop reads in another file does not matter for this one.
-    const ofLoop = batch.file === this.fileNumber ? batch.oldestReader : 0;
-    const oldestReader = Math.min(ofLoop, this.defragmentation?.oldestReader ?? Infinity);
+    // A batch of the replaced file is the first in this one, so the loop can read only the last
+    // commit here.
+    const ofLoop = batch.file === this.fileNumber ? batch.readers : [];
+    const readers = [...ofLoop, ...(this.defragmentation?.readers ?? [])];
     // failpoint: beforeCommit
-    const { times, ...commit } = database.commit({ oldestReader, writerId: batch.writerId });
+    const { times, ...commit } = database.commit({ readers, writerId: batch.writerId });
     // failpoint: afterCommit
     const report = {
       id: batch.id,

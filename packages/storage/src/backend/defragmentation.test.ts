@@ -211,7 +211,7 @@ test("views and pinned roots keep the old file open after a defragmentation unti
   bench.storage.close();
 });
 
-test("a batch sealed before the file switch frees no new pages, and late fetches are accepted", () => {
+test("a batch sealed before the file switch is committed to the new file, and late fetches are accepted", () => {
   const bench = new Bench(40);
   bench.fill();
   const view = bench.backend.view();

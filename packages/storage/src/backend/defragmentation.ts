@@ -101,9 +101,10 @@ export class Defragmentation {
     this.copy = new CompactedCopy(from.file, meta, this.target);
   }
 
-  /** The tree of this transaction must not be overwritten, so it counts as a reader. */
-  get oldestReader(): number {
-    return this.base.transaction;
+  /** The transactions of the old file whose trees must not be overwritten. */
+  get readers(): number[] {
+    const { base, round } = this;
+    return round === undefined ? [base.transaction] : [base.transaction, round.end.transaction];
   }
 
   /**
@@ -204,7 +205,7 @@ export class Defragmentation {
   private commitTo(database: Database): void {
     if (this.packer.count === 0) return;
     database.apply(this.packer.finish());
-    database.commit({ oldestReader: Infinity });
+    database.commit({ readers: [] });
   }
 }
 

@@ -45,23 +45,23 @@ test("the page cache counts all pages of a multi-page node", () => {
   assert.equal(cache.bytes, 0);
 });
 
-test("a fetch reads for the oldest transaction that missed, from the first miss until it is completed", () => {
+test("a fetch reads for every transaction that missed, from the first miss until it is completed", () => {
   const { readers, fetches } = setUp(10);
   readers.add(9);
   fetches.note(5, 8);
-  assert.equal(readers.oldest, 8);
+  assert.deepEqual(readers.all(), [8, 9]);
   fetches.note(6, 4);
-  fetches.note(7, 9);
-  assert.equal(readers.oldest, 4);
+  fetches.note(7, 6);
+  assert.deepEqual(readers.all(), [4, 6, 8, 9]);
   const fetch = fetches.take(TREE)!;
   assert.deepEqual(fetch.pages, [5, 6, 7]);
   assert.equal(fetch.highWaterMark, 100);
   assert.equal(fetches.take(TREE), undefined);
   fetches.note(6, 9);
   assert.equal(fetches.take(TREE), undefined, "a page in flight is not asked for again");
-  assert.equal(readers.oldest, 4);
+  assert.deepEqual(readers.all(), [4, 6, 8, 9]);
   fetches.complete(fetch.id, nodes([5, 6, 7]));
-  assert.equal(readers.oldest, 9);
+  assert.deepEqual(readers.all(), [9]);
   assert.equal(fetches.count, 0);
 });
 
@@ -104,16 +104,16 @@ test("reads that together far exceed the page cache all finish, in any order of 
   assert.ok(cache.count <= 2, "the bound holds again when nobody waits");
 });
 
-test("readers are counted by transaction and the oldest is known", () => {
+test("readers are counted by transaction", () => {
   const readers = new Readers();
-  assert.equal(readers.oldest, Infinity);
+  assert.deepEqual(readers.all(), []);
   for (const transaction of [7, 3, 7, 5]) readers.add(transaction);
-  assert.equal(readers.oldest, 3);
+  assert.deepEqual(readers.all(), [3, 5, 7]);
   assert.equal(readers.count, 4);
   readers.remove(3);
   readers.remove(7);
-  assert.equal(readers.oldest, 5);
+  assert.deepEqual(readers.all(), [5, 7]);
   readers.remove(5);
-  assert.equal(readers.oldest, 7);
+  assert.deepEqual(readers.all(), [7]);
   assert.throws(() => readers.remove(5), /never began/);
 });

@@ -2,9 +2,9 @@
  * Turns misses into fetches. Reads note their missing pages, `take` makes one fetch of them, and
  * its response fills the cache.
  *
- * - Until it is completed, a fetch counts as a reader of the oldest transaction among its reads. So
- *   its pages are not overwritten while the reader thread reads them, and the response shows those
- *   trees.
+ * - Until it is completed, a fetch counts as a reader of every transaction that added a page to it.
+ *   So its pages are not overwritten before they are in the cache, and any other tree that has one
+ *   of them meanwhile has the same node there.
  * - What a read has used stays in the cache from its miss until its repetition after the response.
  */
 
@@ -17,14 +17,14 @@ import type { PageCache } from "./page-cache.ts";
 const FETCH_PAGES_MAX = 4096;
 
 interface Fetch {
-  readonly transaction: number;
+  readonly transactions: readonly number[];
   readonly epoch: number;
   readonly pages: ReadonlySet<number>;
 }
 
 export class PageFetches {
   private readonly missing = new Set<number>();
-  private missingTransaction = Infinity;
+  private readonly missingTransactions = new Set<number>();
   private readonly inFlight = new Map<number, Fetch>();
   private readonly pagesInFlight = new Set<number>();
   /**
@@ -55,7 +55,7 @@ export class PageFetches {
     if (this.pagesInFlight.has(page)) return;
     if (this.missing.size >= FETCH_PAGES_MAX) return;
     this.missing.add(page);
-    if (transaction < this.missingTransaction) this.readFrom(transaction);
+    if (!this.missingTransactions.has(transaction)) this.readFrom(transaction);
   }
 
   /**
@@ -74,7 +74,7 @@ export class PageFetches {
     assert(fetch !== undefined, "pages of a fetch that is not in flight");
     assert(nodes.length === fetch.pages.size, "a fetch is completed in part");
     this.inFlight.delete(id);
-    this.readers.remove(fetch.transaction);
+    for (const transaction of fetch.transactions) this.readers.remove(transaction);
     if (fetch.epoch < this.repeatedEpoch) this.repeatedEpoch = fetch.epoch;
     for (const node of nodes) {
       assert(fetch.pages.has(node.id), "a fetch is completed with another page");
@@ -87,10 +87,10 @@ export class PageFetches {
   private begin({ root, highWaterMark }: Tree): PageFetch {
     const id = ++this.ids.last;
     const pages = new Set(this.missing);
-    this.inFlight.set(id, { transaction: this.missingTransaction, epoch: this.cache.epoch, pages });
+    this.inFlight.set(id, { transactions: [...this.missingTransactions], epoch: this.cache.epoch, pages });
     for (const page of pages) this.pagesInFlight.add(page);
     this.missing.clear();
-    this.missingTransaction = Infinity;
+    this.missingTransactions.clear();
     this.cache.epoch++;
     return { id, file: this.file, pages: [...pages], root, highWaterMark };
   }
@@ -101,8 +101,7 @@ export class PageFetches {
    */
   private readFrom(transaction: number): void {
     this.readers.add(transaction);
-    if (this.missingTransaction !== Infinity) this.readers.remove(this.missingTransaction);
-    this.missingTransaction = transaction;
+    this.missingTransactions.add(transaction);
   }
 
   private protect(): void {
@@ -127,9 +126,9 @@ export class Readers {
     return this.counts.reduce((sum, count) => sum + count, 0);
   }
 
-  /** The transaction of the oldest reader, or infinity if there are no readers. */
-  get oldest(): number {
-    return this.transactions[0] ?? Infinity;
+  /** The transactions that are read, ascending. */
+  all(): number[] {
+    return [...this.transactions];
   }
 
   add(transaction: number): void {

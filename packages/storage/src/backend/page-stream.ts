@@ -1,8 +1,8 @@
 /**
  * A snapshot: the database's pages as one committed root sees them, in order, one chunk at a time.
  * Both meta pages are built for that root, so the result is a complete file whatever is committed
- * meanwhile. Free pages are sent as they are. A damaged node ends the snapshot with a
- * `DatabaseError`, if the file has checksums.
+ * meanwhile. Free pages are sent as they are, even while a commit rewrites them. A damaged node
+ * ends the snapshot with a `DatabaseError`, if the file has checksums.
  */
 
 import { assert } from "@etcd-ts/base";

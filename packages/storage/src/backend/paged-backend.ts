@@ -5,7 +5,7 @@
  * reports and pages come in.
  *
  * Invariants: at most one batch is in flight. The loop's own root is always among the readers. A
- * batch carries the oldest reader at its closing, and every later view reads a root at or after it.
+ * batch carries all readers at its closing, and every later view reads the loop's root of its time.
  */
 
 import { assert, utf8Bytes } from "@etcd-ts/base";
@@ -213,7 +213,7 @@ export class PagedBackend implements Backend {
     return {
       id: this.nextBatch++,
       chunks: part.writer.finish(),
-      oldestReader: readers.oldest,
+      readers: readers.all(),
       file: number,
       writerId: this.options.writerId,
     };
@@ -265,8 +265,8 @@ export class PagedBackend implements Backend {
   invariants(): void {
     this.overlay.invariants();
     for (const { cache } of [this.file, ...this.oldFiles]) cache.invariants();
-    const { oldest } = this.file.readers;
-    assert(oldest <= this.tree.transaction, "the loop's root is not among the readers");
+    const readers = this.file.readers.all();
+    assert(readers.includes(this.tree.transaction), "the loop's root is not among the readers");
   }
 
   /** Writes index and term of the last complete entry, into the batch with its writes. */

@@ -32,7 +32,7 @@ function write(database: Database, version: number, from = 0, to = RECORDS): voi
   for (let i = from; i < to; i++)
     packer.put(0, utf8Bytes(keyOf(i)), utf8Bytes(`version-${version}-of-${i};`.padEnd(i === 7 ? 5000 : 150)));
   database.apply(packer.finish());
-  database.commit({ oldestReader: ALL });
+  database.commit({ readers: [] });
 }
 
 /** A tree of three levels, and the file of an earlier commit that used the same pages. */

@@ -38,7 +38,8 @@ export type Step =
    */
   | { readonly kind: "crash"; readonly runs: readonly RunOfKeys[]; readonly at: number }
   | { readonly kind: "pin" }
-  | { readonly kind: "unpin" }
+  /** Ends the reader at this position, modulo their number. */
+  | { readonly kind: "unpin"; readonly pick: number }
   | { readonly kind: "reopen"; readonly findFreePages: boolean }
   | { readonly kind: "find-free-pages" };
 
@@ -110,7 +111,7 @@ export class ContractRun {
         return;
       }
       case "unpin":
-        this.pins.shift();
+        this.pins.splice(step.pick % Math.max(1, this.pins.length), 1);
         return;
       case "reopen":
         this.database.close();
@@ -123,8 +124,8 @@ export class ContractRun {
   }
 
   private commit(): Commit {
-    const oldest = this.options.forgetsReaders ? undefined : this.pins[0]?.transaction;
-    return this.database.commit({ oldestReader: oldest ?? this.database.transaction });
+    const readers = this.options.forgetsReaders ? [] : this.pins.map(({ transaction }) => transaction);
+    return this.database.commit({ readers });
   }
 
   private onCommitted(commit: Commit): void {
@@ -256,9 +257,9 @@ export function randomScenario(random: Random, length: number, crashes: boolean)
 }
 
 function randomStep(random: Random, progress: number, crashes: boolean): Step {
-  const choice = random.below(20);
-  if (choice === 0) return { kind: "pin" };
-  if (choice === 1) return { kind: "unpin" };
+  const choice = random.below(23);
+  if (choice === 0 || choice > 20) return { kind: "pin" };
+  if (choice === 1 || choice === 20) return { kind: "unpin", pick: random.below(12) };
   if (choice === 2) return { kind: "reopen", findFreePages: random.below(3) > 0 };
   if (choice === 3) return { kind: "find-free-pages" };
   const runs = Array.from({ length: random.below(4) + 1 }, () => randomRun(random, progress));

@@ -65,7 +65,7 @@ function change(disk: FaultyDisk, records: number, valueBytes: number): void {
     packer.delete(0, utf8Bytes("k1"));
     database.findFreePages(Number.POSITIVE_INFINITY);
     database.apply(packer.finish());
-    database.commit({ oldestReader: database.transaction });
+    database.commit({ readers: [] });
   } finally {
     database.close();
   }

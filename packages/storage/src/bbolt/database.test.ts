@@ -77,7 +77,7 @@ describe("database against the reference model", () => {
       { weight: 6, arbitrary: fc.record({ kind: fc.constant("commit" as const), runs }) },
       { weight: 3, arbitrary: fc.record({ kind: fc.constant("crash" as const), runs, at: fc.nat(7) }) },
       fc.constant<Step>({ kind: "pin" }),
-      fc.constant<Step>({ kind: "unpin" }),
+      fc.nat(11).map((pick): Step => ({ kind: "unpin", pick })),
       fc.constant<Step>({ kind: "find-free-pages" }),
       fc.record({ kind: fc.constant("reopen" as const), findFreePages: fc.boolean() }),
     );

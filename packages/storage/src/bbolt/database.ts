@@ -185,18 +185,18 @@ export class Database {
   }
 
   /**
-   * Makes everything durable that was applied. `oldestReader` is the transaction of the oldest root
-   * that is still read, at most the last commit's. If nothing was applied, nothing is written, and
-   * the report is that of the last commit.
+   * Makes everything durable that was applied. `readers` are the transactions of all roots that are
+   * still read; the last commit's need not be among them. If nothing was applied, nothing is
+   * written, and the report is that of the last commit.
    */
-  commit(options: { readonly oldestReader: number; readonly writerId?: bigint | undefined }): Commit {
+  commit(options: { readonly readers: readonly number[]; readonly writerId?: bigint | undefined }): Commit {
     return this.guarded(() => {
       const buckets = this.changedBucketsByName();
       if (buckets.length === 0) return this.report([]);
       const { nowMs = noClock } = this.options;
       const transaction = this.meta.transaction + 1;
       this.store.transaction = transaction;
-      this.store.freeList.releaseTo(Math.min(options.oldestReader, this.meta.transaction));
+      this.store.freeList.release(this.meta.transaction, options.readers);
       const beganAtMs = nowMs();
       const root = this.writeTrees(buckets);
       const treesAtMs = nowMs();
@@ -269,6 +269,7 @@ export class Database {
   private takeWritten(): number[] {
     const written = Array.from(this.store.written);
     this.store.written.clear();
+    this.store.freeList.onCommitted(written);
     return written;
   }
 

@@ -1,7 +1,6 @@
 import { strict as assert } from "node:assert";
 import { describe, it } from "node:test";
 import { SeededRandom } from "@etcd-ts/base";
-import { FreeList } from "./free-list.ts";
 import { FreeMap } from "./free-map.ts";
 
 describe("free map", () => {
@@ -53,32 +52,3 @@ function lowestRun(pages: Set<number>, length: number, bound: number): number | 
   }
   return undefined;
 }
-
-describe("free list", () => {
-  it("the free list keeps pages freed by transaction T until every root in use is T or later", () => {
-    const list = new FreeList();
-    list.becomeReady(() => undefined);
-    list.freed(5, 100, 3);
-    list.freed(6, 200, 1);
-    list.releaseTo(4);
-    assert.equal(list.take(1), undefined);
-    list.releaseTo(5);
-    assert.equal(list.pendingCount, 1);
-    assert.equal(list.take(3), 100);
-    assert.equal(list.take(1), undefined);
-    list.releaseTo(9);
-    assert.equal(list.take(1), 200);
-  });
-
-  it("the free list allocates and releases nothing until the file's free pages are known", () => {
-    const list = new FreeList();
-    list.freed(5, 100, 1);
-    list.releaseTo(5);
-    assert.equal(list.take(1), undefined);
-    assert.equal(list.pendingCount, 1);
-    list.becomeReady((visit) => visit(7, 2));
-    list.releaseTo(5);
-    assert.equal(list.take(2), 7);
-    assert.equal(list.take(1), 100);
-  });
-});

@@ -24,7 +24,7 @@ function threeLevels() {
   for (let i = 0; i < COUNT; i++) packer.put(0, name(i), new Uint8Array(100).fill(i));
   packer.put(1, utf8Bytes("one"), utf8Bytes("1"));
   database.apply(packer.finish());
-  database.commit({ oldestReader: 1 });
+  database.commit({ readers: [] });
   const file = disk.open("/db", "read");
   const nodes = new Map<number, Uint8Array>();
   const fetch = (page: number) => nodes.set(page, readNode(file, page, 1024, database));

@@ -33,7 +33,7 @@ class Bench {
     const packer = new OperationPacker();
     change(packer);
     if (packer.count > 0) this.database.apply(packer.finish());
-    this.database.commit({ oldestReader: 0 });
+    this.database.commit({ readers: Array.from({ length: this.database.transaction }, (_, i) => i) });
     return this.database.root;
   }
 
@@ -86,7 +86,7 @@ test("the difference of two trees, applied to the first, gives the second", () =
     target.commit(contentOf(bench, first));
     assert.equal(target.hash(target.database.root), bench.hash(first), `seed ${seed}: the copy`);
     target.database.apply(bench.difference(first, last).packer.finish());
-    target.database.commit({ oldestReader: 0 });
+    target.database.commit({ readers: [] });
     assert.equal(target.hash(target.database.root), bench.hash(last), `seed ${seed}: the difference`);
   }
 });

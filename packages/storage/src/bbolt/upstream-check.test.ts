@@ -124,7 +124,7 @@ function writeHistory(database: Database): void {
     packer.delete(KEY, revisionKey(revision));
   }
   database.apply(packer.finish());
-  database.commit({ oldestReader: database.transaction });
+  database.commit({ readers: [] });
   for (let i = 0; i < 10; i++) commitPuts(database, 20_035 + i * 100, 100, 250);
 }
 
@@ -135,7 +135,7 @@ function commitPuts(database: Database, from: number, count: number, bytes: numb
   }
   packer.put(META, utf8Bytes("consistent_index"), new Uint8Array(8).fill(1));
   database.apply(packer.finish());
-  database.commit({ oldestReader: database.transaction });
+  database.commit({ readers: [] });
 }
 
 function revisionKey(revision: number): Uint8Array {

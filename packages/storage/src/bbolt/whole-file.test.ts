@@ -46,7 +46,7 @@ function change(database: Database, from: number, count: number, bytes: number |
     }
   }
   database.apply(packer.finish());
-  database.commit({ oldestReader: database.transaction });
+  database.commit({ readers: [] });
 }
 
 function metaOf(database: Database): Meta {
@@ -262,31 +262,32 @@ describe("wear", () => {
         for (let i = 0; i < 20; i++) packer.delete(1, contractKey(1, 1000 + 20 * (round - 20) + i));
       packer.put(0, utf8Bytes("index"), Uint8Array.of(round));
       database.apply(packer.finish());
-      database.commit({ oldestReader: database.transaction });
+      database.commit({ readers: [] });
       if (round === 100) settled = database.size;
     }
     assert.ok(database.size <= settled + 2 * PAGE, `${settled} bytes became ${database.size}`);
     assert.deepEqual(checkDatabase(disk, PATH, database).problems, []);
   });
 
-  it("a long-lived reader makes the file grow, and its pages are reused after it ends", () => {
+  it("a long-lived reader makes the file grow by at most its own tree", () => {
     const { database } = newDatabase();
     for (let i = 0; i < 5; i++) change(database, 0, 60, 200);
     const before = database.size;
     const reader = database.transaction;
-    for (let i = 0; i < 10; i++) changeBeside(database, reader);
+    const treeBytes = database.sizeInUse;
+    for (let i = 0; i < 50; i++) changeBeside(database, reader);
     const grown = database.size;
-    assert.ok(grown > before * 1.5, `${before} bytes became ${grown}`);
+    assert.ok(grown <= before + treeBytes, `${before} bytes became ${grown}`);
     for (let i = 0; i < 20; i++) change(database, 0, 60, 200);
     assert.equal(database.size, grown);
   });
 });
 
-function changeBeside(database: Database, oldestReader: number): void {
+function changeBeside(database: Database, reader: number): void {
   const packer = new OperationPacker();
   for (let i = 0; i < 60; i++) packer.put(0, contractKey(0, i), new Uint8Array(200).fill(i));
   database.apply(packer.finish());
-  database.commit({ oldestReader });
+  database.commit({ readers: [reader] });
 }
 
 describe("a failed commit", () => {
@@ -307,7 +308,7 @@ describe("a failed commit", () => {
   it("an empty commit writes nothing", () => {
     const { disk, database } = newDatabase();
     const { operationCount } = disk;
-    const commit = database.commit({ oldestReader: 1 });
+    const commit = database.commit({ readers: [] });
     assert.equal(disk.operationCount, operationCount);
     assert.equal(commit.transaction, 1);
   });
@@ -319,7 +320,7 @@ describe("a failed commit", () => {
     const packer = new OperationPacker();
     for (const bucket of [1, 2]) packer.delete(bucket, contractKey(bucket, 1));
     database.apply(packer.finish());
-    database.commit({ oldestReader: 1 });
+    database.commit({ readers: [] });
     assert.deepEqual(
       content(disk, PATH, metaOf(database)).map((bucket) => bucket.size),
       [0, 0, 0],
