@@ -241,7 +241,8 @@ export class Connection {
 /** The last header block with that status. Most blocks are equal to it. */
 let lastOk = Buffer.alloc(0);
 
-function isOk(data: Buffer, lo: number, hi: number) {
+/** Whether the trailers in `data[lo..hi)` have the status OK. */
+export function isOk(data: Buffer, lo: number, hi: number) {
   if (lastOk.length === hi - lo && lastOk.compare(data, lo, hi) === 0) return true;
   const ok = saysOk(data.subarray(lo, hi));
   if (ok) lastOk = Buffer.from(data.subarray(lo, hi));

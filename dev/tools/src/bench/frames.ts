@@ -12,12 +12,16 @@ export const WINDOW_INITIAL = 65_535;
 /** Below the maximum, because the returned window also includes the frames' headers. */
 const CONNECTION_WINDOW = 2 ** 30;
 
+export const PREFACE = preface(WINDOW_MAX, CONNECTION_WINDOW);
+
 /** The first bytes of a client. */
-export const PREFACE = Buffer.concat([
-  Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"),
-  frame(SETTINGS, 0, 0, setting(1, 0), setting(4, WINDOW_MAX)),
-  frame(WINDOW_UPDATE, 0, 0, uint32(CONNECTION_WINDOW - WINDOW_INITIAL)),
-]);
+export function preface(streamWindow: number, connectionWindow: number) {
+  return Buffer.concat([
+    Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"),
+    frame(SETTINGS, 0, 0, setting(1, 0), setting(4, streamWindow)),
+    frame(WINDOW_UPDATE, 0, 0, uint32(connectionWindow - WINDOW_INITIAL)),
+  ]);
+}
 
 /** The HEADERS frame of a gRPC call without its stream id. No header enters a table. */
 export function requestHead(path: string, authority: string, scheme: string) {

@@ -1,10 +1,8 @@
 /** A measured server: its process, its address, and the resources that the kernel reports. */
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
-import { connect } from "node:http2";
 import { dirname } from "node:path";
 import { Member, type MemberOptions, ours, upstream } from "@etcd-ts/harness";
-import { framed } from "./requests.ts";
 
 const TICKS_PER_SECOND = Number(execFileSync("getconf", ["CLK_TCK"], { encoding: "utf8" }));
 
@@ -20,12 +18,14 @@ export function benchOptions(program: string, options: Partial<MemberOptions> = 
   return { ...options, program, flags: [...quota, ...(options.flags ?? [])] };
 }
 
+let groupsCreated = 0;
+
 /** Creates a child of this process's control group, version 1 or 2. */
 export function memoryGroup(megabytes: number) {
   const groups = readFileSync("/proc/self/cgroup", "utf8");
   const isV1 = existsSync("/sys/fs/cgroup/memory");
   const own = (isV1 ? /:memory:(.*)/ : /^0::(.*)/m).exec(groups)![1];
-  const path = `/sys/fs/cgroup${isV1 ? "/memory" : ""}${own}/bench-${process.pid}`;
+  const path = `/sys/fs/cgroup${isV1 ? "/memory" : ""}${own}/bench-${process.pid}-${groupsCreated++}`;
   mkdirSync(path);
   writeFileSync(`${path}/${isV1 ? "memory.limit_in_bytes" : "memory.max"}`, `${megabytes}M`);
   return {
@@ -41,9 +41,9 @@ export function memoryGroup(megabytes: number) {
   };
 }
 
-/** Returns the CPU seconds of all threads so far. */
-export function cpuSecondsOf(pid: number) {
-  const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
+/** Returns the CPU seconds so far, of one thread or of all. */
+export function cpuSecondsOf(pid: number, thread?: number) {
+  const stat = readFileSync(`/proc/${pid}${thread === undefined ? "" : `/task/${thread}`}/stat`, "utf8");
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
 }
@@ -90,28 +90,6 @@ export class Server {
     const response = await fetch(`${this.url}/v3/kv/${method}`, { method: "POST", body });
     if (!response.ok) throw new Error(`${method} on ${this.label}: ${await response.text()}`);
     return (await response.json()) as Response;
-  }
-
-  /** Makes a call and drops its responses, so that the client needs little CPU and no disk. */
-  discard(method: string, message: Buffer = Buffer.alloc(0)) {
-    const initialWindowSize = 4 * 1024 * 1024;
-    const session = connect(this.url, { settings: { initialWindowSize } }, () =>
-      session.setLocalWindowSize(initialWindowSize),
-    );
-    return new Promise((resolve, reject) => {
-      session
-        .on("error", reject)
-        .request({
-          ":method": "POST",
-          ":path": `/etcdserverpb.${method}`,
-          "content-type": "application/grpc",
-        })
-        .on("trailers", (trailers) => trailers["grpc-status"] === "0" && resolve(undefined))
-        .on("error", reject)
-        .on("close", () => reject(new Error(`${method} failed:\n${this.member.log.slice(-2000)}`)))
-        .resume()
-        .end(framed(message));
-    }).finally(() => session.destroy());
   }
 
   /** The sum of a metric over its labels. Throws if it has no sample. */
