@@ -3,10 +3,11 @@
  * recorded in docs/reference/benchmarks.md. It uses the first row with each title, and reports
  * missing ones.
  */
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { ROOT } from "@etcd-ts/harness";
 import { fail, log, readFlags } from "../command.ts";
+import { GRAY, OURS, text, UPSTREAM, writeChart } from "./svg.ts";
 
 /** A label, the title of the recorded row, and which direction is better. */
 const ROWS: readonly (readonly [label: string, title: string, better: "higher" | "lower"])[] = [
@@ -25,7 +26,6 @@ const ROWS: readonly (readonly [label: string, title: string, better: "higher" |
   ["Kubernetes: memory, MB", "Kubernetes, 1,000 pods: memory, MB", "lower"],
 ];
 const [WIDTH, TOP, ROW_HEIGHT, AXIS_X, BAR_WIDTH_MAX] = [860, 62, 28, 640, 150];
-const [OURS, UPSTREAM] = ["#1f6feb", "#bc4c00"];
 
 readFlags({});
 const page = readFileSync(join(ROOT, "docs/reference/benchmarks.md"), "utf8");
@@ -43,10 +43,7 @@ const rows = ROWS.flatMap(([label, title, better]) => {
 const scale = BAR_WIDTH_MAX / Math.max(...rows.map(({ gain }) => Math.abs(gain)));
 const bottom = TOP + rows.length * ROW_HEIGHT;
 const notes = [...conditions, "Bars have a logarithmic scale. Factors below about 1.5 vary from run to run."];
-const svg = [
-  `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${bottom + 14 + notes.length * 18}" font-family="system-ui, sans-serif" font-size="14">`,
-  "<title>etcd-ts relative to upstream etcd, by workload</title>",
-  '<rect width="100%" height="100%" rx="8" fill="#fff"/>',
+const elements = [
   '<g font-weight="600">',
   text(340, 30, "upstream", "end", UPSTREAM),
   text(420, 30, "etcd-ts", "end", OURS),
@@ -65,15 +62,10 @@ const svg = [
       gain > 0 ? text(x + length + 6, y, factor) : text(x - 6, y, factor, "end"),
     ];
   }),
-  `<path d="M${AXIS_X} 16V${bottom - 18}" stroke="#59636e"/>`,
+  `<path d="M${AXIS_X} 16V${bottom - 18}" stroke="${GRAY}"/>`,
   '<g font-size="11">',
-  ...notes.map((note, i) => text(20, bottom + 12 + i * 18, note, "start", "#59636e")),
-  "</g></svg>\n",
+  ...notes.map((note, i) => text(20, bottom + 12 + i * 18, note, "start", GRAY)),
+  "</g>",
 ];
-mkdirSync(join(ROOT, "docs/images"), { recursive: true });
-writeFileSync(join(ROOT, "docs/images/benchmark.svg"), svg.join("\n"));
-
-function text(x: number, y: number, content: string, anchor = "start", color = "#1f2328"): string {
-  const escaped = content.replaceAll("&", "&amp;").replaceAll("<", "&lt;");
-  return `<text x="${x}" y="${y}" text-anchor="${anchor}" fill="${color}">${escaped}</text>`;
-}
+const title = "etcd-ts relative to upstream etcd, by workload";
+writeChart(join(ROOT, "docs/images/benchmark.svg"), title, WIDTH, bottom + 14 + notes.length * 18, elements);

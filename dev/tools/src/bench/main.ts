@@ -27,7 +27,7 @@
 import { fileURLToPath } from "node:url";
 
 if (process.argv.some((word) => /^--nodes(=|$)/.test(word))) {
-  // `--help` prints the header of this file.
+  // `--help` prints the header of the file that this names.
   process.argv[1] = fileURLToPath(new URL("large-cluster/main.ts", import.meta.url));
   await import("./large-cluster/main.ts");
 } else {

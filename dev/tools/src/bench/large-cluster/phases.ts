@@ -5,7 +5,7 @@
  * watches delivered every write.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Member, until } from "@etcd-ts/harness";
+import { type Member, type ServerProcess, until } from "@etcd-ts/harness";
 import { Channel } from "./channel.ts";
 import { KubernetesLoad, LOST_WRITE, type LoadOptions } from "./kubernetes-load.ts";
 import {
@@ -88,6 +88,8 @@ const HOPELESS_FACTOR = 30;
 const POLL_MS = 100;
 /** The least time after an operation whose writes still count for it. */
 const AFTERMATH_MS = 1000;
+/** A shorter phase could have no writes to judge. */
+const STEADY_MS_MIN = 1000;
 const MEGABYTE = 2 ** 20;
 
 export async function measureRun(
@@ -171,7 +173,8 @@ class Run {
     switch (phase) {
       case "steady": {
         const restMs = this.nextCompactionMs - performance.now();
-        const durationMs = restMs > 0 ? restMs + POLL_MS : this.options.historySeconds * 1000;
+        const durationMs =
+          restMs > 0 ? Math.max(restMs + POLL_MS, STEADY_MS_MIN) : this.options.historySeconds * 1000;
         return sleep(durationMs, undefined, { signal: this.closing.signal });
       }
       case "list":
@@ -228,7 +231,7 @@ class Run {
     const { limitMs } = this.options;
     const isLoaded = phase !== "load" && phase !== "watches";
     const errors: string[] = [];
-    const peaksMb = all.map(anonymousMbOf);
+    const peaksMb = new Map<ServerProcess, number>();
     const before = this.sample();
     let after: Sample | undefined;
 
@@ -250,9 +253,9 @@ class Run {
     const ended = operateAndSettle();
     for (let hasEnded = false; !hasEnded && !this.isStopped; ) {
       hasEnded = await Promise.race([ended, sleep(POLL_MS, false)]);
-      for (const [i, member] of all.entries()) {
+      for (const member of all) {
         const mb = anonymousMbOf(member);
-        if (mb !== undefined) peaksMb[i] = Math.max(peaksMb[i] ?? 0, mb);
+        if (mb !== undefined) peaksMb.set(member.process, Math.max(peaksMb.get(member.process) ?? 0, mb));
       }
       const reason = this.reasonToStop(phase, after === undefined ? performance.now() - before.atMs : 0);
       if (reason !== undefined) errors.push(`stopped: ${reason}`, ...this.load.watchFaults());
@@ -278,7 +281,7 @@ class Run {
       listSeconds: tally.listSeconds,
       members: all.map((member, i) => ({
         ...usageBetween(before.members[i], end.members[i], seconds),
-        anonymousMb: peaksMb[i] ?? null,
+        anonymousMb: peaksMb.get(member.process) ?? null,
         fileMb: megabytes(fileBytesOf(member)),
       })),
       errors: [...errors, ...[...tally.errors].map(([error, count]) => `${count} times: ${error}`)],
