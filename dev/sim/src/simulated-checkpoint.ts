@@ -118,7 +118,7 @@ export function readSimulatedCheckpoint(
     if (bug !== "checkpoint-of-another") return reading.complete(disk, demand);
     const { head } = reading;
     // This bug also skips the comparison of the last records.
-    Object.assign(reading, { end: { fromMain: head.revision + 1, fromMinor: 0, count: 0, crc: 0 } });
+    Object.assign(reading, { end: { fromMain: head.revision + 1, fromMinor: 0, crcs: [] } });
     return reading.complete(disk, { ...demand, ...head, writerId: head.memberId });
   } catch (error) {
     // Reading all records finds a damaged record too, and then rejects the start.

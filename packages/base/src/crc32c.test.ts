@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
-import { crc32c, crc32cUpdate } from "./crc32c.ts";
+import { crc32c, crc32cAppend, crc32cUpdate } from "./crc32c.ts";
 import { maybeCreateFold } from "./crc32c-fold.ts";
 
 test("crc32c gives the standard check value", () => {
@@ -34,4 +34,12 @@ test("crc32c gives the same result without WebAssembly", () => {
     Number(execFileSync(process.execPath, [...process.execArgv, "-e", program])),
     crc32c(Buffer.alloc(5000, "etcd")),
   );
+});
+
+test("the checksum of appended bytes follows from their own checksum and their length", () => {
+  const bytes = Uint8Array.from({ length: 70_000 }, (_, i) => (i * i) >>> 3);
+  for (const cut of [0, 1, 17, 4096, 69_999, 70_000]) {
+    const [head, tail] = [bytes.subarray(0, cut), bytes.subarray(cut)];
+    assert.equal(crc32cAppend(crc32c(head), crc32c(tail), tail.length), crc32c(bytes));
+  }
 });

@@ -83,3 +83,28 @@ function byTables(register: number, bytes: Uint8Array, start: number, end: numbe
 export function crc32c(bytes: Uint8Array): number {
   return crc32cUpdate(0, bytes);
 }
+
+/** `BYTE_SHIFTS[k]` is x^(8 · 2^k) modulo the polynomial: the effect of 2^k bytes of zeros. */
+const BYTE_SHIFTS = [1 << 23];
+
+/**
+ * Continues the checksum `crc` with `length` bytes (below 2^32), of which only their own checksum
+ * is known: `crc32cAppend(crc32c(a), crc32c(b), b.length)` is the value of `a` followed by `b`.
+ */
+export function crc32cAppend(crc: number, appended: number, length: number): number {
+  for (let k = 0, rest = length; rest > 0; k++, rest >>>= 1) {
+    BYTE_SHIFTS[k] ??= multiply(BYTE_SHIFTS[k - 1]!, BYTE_SHIFTS[k - 1]!);
+    if ((rest & 1) === 1) crc = multiply(crc, BYTE_SHIFTS[k]!);
+  }
+  return (crc ^ appended) >>> 0;
+}
+
+/** Multiplies two polynomials modulo the CRC's. The highest bit is the coefficient of x^0. */
+function multiply(a: number, b: number): number {
+  let product = 0;
+  for (let rest = a | 0, term = b | 0; rest !== 0; rest <<= 1) {
+    product ^= term & (rest >> 31);
+    term = (term >>> 1) ^ (POLYNOMIAL & -(term & 1));
+  }
+  return product;
+}

@@ -23,6 +23,8 @@ const DUPLICATE_ON_LINUX = 1030;
 const DUPLICATE_ON_MACOS = 67;
 /** `CLOCK_THREAD_CPUTIME_ID`. */
 const THREAD_CLOCK = process.platform === "linux" ? 3 : 16;
+/** Linux's `POSIX_FADV_WILLNEED`. */
+const WILL_NEED = 3;
 const POLL_WRITABLE = 4;
 const UNIX_SOCKETS = 1;
 const DATAGRAMS = 2;
@@ -61,6 +63,9 @@ interface Calls {
     address: Uint8Array,
     addressBytes: number,
   ) => number;
+  readonly fadvise:
+    | ((descriptor: number, position: number, length: number, advice: number) => number)
+    | undefined;
   readonly mallocTrim: ((padBytes: number) => number) | undefined;
   readonly mallopt: ((option: number, value: number) => number) | undefined;
   readonly clockGettime: (clock: number, time: BigInt64Array) => number;
@@ -93,6 +98,11 @@ export function tryOpenFileLock(descriptor: number): boolean {
   const lock = Buffer.alloc(FILE_LOCK_BYTES);
   new Int16Array(lock.buffer, lock.byteOffset, 1)[0] = WRITE_LOCK;
   return hasLocked("fcntl", calls().fcntl(descriptor, SET_OPEN_FILE_LOCK, "void *", lock));
+}
+
+/** Makes the kernel begin to read these bytes into its cache. Does nothing on other systems. */
+export function adviseWillNeed(descriptor: number, position: number, length: number): void {
+  if (process.platform === "linux") calls().fadvise?.(descriptor, position, length, WILL_NEED);
 }
 
 /** Whether a write of up to 4,096 bytes returns at once, even if with an error. */
@@ -205,6 +215,7 @@ function load(): Calls {
     }
   };
   return {
+    fadvise: maybeDeclare("int posix_fadvise(int descriptor, long position, long length, int advice)"),
     mallocTrim: maybeDeclare("int malloc_trim(size_t pad)"),
     mallopt: maybeDeclare("int mallopt(int option, int value)"),
     errno: () => throughNativeGate(() => koffi.errno()),

@@ -23,6 +23,7 @@ export {
   type CheckpointPace,
   Checkpoints,
   type LastCheckpoint,
+  type UsedCheckpoint,
 } from "./checkpoint/checkpoints.ts";
 export { contentsOf } from "./index/index-contents.ts";
 export { INDEX_SHAPE, MvccStore } from "./mvcc-store.ts";

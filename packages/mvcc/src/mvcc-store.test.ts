@@ -112,7 +112,6 @@ test("an interrupted compaction resumes, and records no hash", () => {
   assert.equal(again.compactRevision, 40);
   assert.equal(again.range(createRangeRequest({ ...WHOLE, revision: 39 })).run(1), "done");
   while (again.compaction !== undefined) again.compaction.run(10);
-  while (store.compaction !== undefined) store.compaction.run(10);
   assert.deepEqual(backend.get("meta", FINISHED_COMPACTION), revisionKey(40, 0, false));
   assert.equal((hash(again, 40) as HashOutcome).compactRevision, 40);
   again.invariants();

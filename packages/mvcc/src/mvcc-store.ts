@@ -20,6 +20,7 @@ import {
 } from "@etcd-ts/proto";
 import { type Backend, type BackendView, MISS, type VisitRecord } from "@etcd-ts/storage";
 import { Removal, SCHEDULED_COMPACTION } from "./compaction/compaction.ts";
+import { CompactionHashTask, type IncompleteHash } from "./compaction/compaction-hash.ts";
 import { KeyIndex, ResolvedChange } from "./index/key-index.ts";
 import { COLD, LIVE } from "./index/key-slots.ts";
 import { HashScan, IndexedHasher, KnownHash } from "./read/hash-scan.ts";
@@ -60,6 +61,7 @@ import { Writer } from "./write/writer.ts";
 export const INDEX_SHAPE = { nodeEntriesMax: 64 } as const;
 /** How many compaction hashes are remembered. */
 const HASHES_MAX = 10;
+const HASHED_AT_ONCE_BYTES_MAX = 32 * 1024 * 1024;
 /** While slabs waste less memory than this, no records are moved. */
 const SLACK_BYTES = 32 * 1024 * 1024;
 /** `count` of a response with one key-value: field 4, value 1. */
@@ -76,6 +78,9 @@ export class MvccStore implements KeyValueStore {
   private readonly writer: Writer;
   private readonly removals: Removal[] = [];
   readonly compactionHashes: CompactionHash[] = [];
+  /** The hash of the last removal, if nobody has asked for it yet. */
+  private incompleteHash: IncompleteHash | undefined;
+  private readonly hashedAtOnceBytesMax: number;
   /** The slot that {@link prepareGet} found; −1: none. */
   private preparedSlot = -1;
 
@@ -88,6 +93,7 @@ export class MvccStore implements KeyValueStore {
     const headers = new ResponseHeaders(options.clusterId, options.memberId);
     this.state = new StoreState(index, backend, options.leases, headers);
     this.writer = new Writer(this.state);
+    this.hashedAtOnceBytesMax = options.hashedAtOnceBytesMax ?? HASHED_AT_ONCE_BYTES_MAX;
   }
 
   get currentRevision(): number {
@@ -255,7 +261,23 @@ export class MvccStore implements KeyValueStore {
     return this.removals.length === 0 ? undefined : this.runningRemoval;
   }
 
+  get nextRemoval(): number | undefined {
+    return this.removals[0]?.revision;
+  }
+
+  delayRemovals(): () => void {
+    this.state.removalDelays++;
+    return () => void this.state.removalDelays--;
+  }
+
+  get unhashedCompaction(): number | undefined {
+    return this.incompleteHash?.revision;
+  }
+
   hashKv(revision: number, hashFile?: HashFile): HashTask {
+    const { incompleteHash } = this;
+    if (incompleteHash?.revision === revision)
+      return new CompactionHashTask(this.state, incompleteHash, (hash) => this.completeHash(hash), hashFile);
     const known = this.compactionHashes.find((hash) => hash.revision === revision);
     if (known === undefined) return new HashScan(this.state, revision, hashFile);
     const { hash, compactRevision } = known;
@@ -281,7 +303,7 @@ export class MvccStore implements KeyValueStore {
 
   get quiescentIndex(): QuiescentIndex | undefined {
     const { index, currentRevision: revision, finishedMark, scheduledMark, isWriting } = this.state;
-    if (isWriting || this.removals.length > 0) return undefined;
+    if (isWriting || this.removals[0]?.hasBegun || index.obsoleteRaises.length > 0) return undefined;
     return { index, revision, finishedMark, scheduledMark };
   }
 
@@ -332,11 +354,14 @@ export class MvccStore implements KeyValueStore {
     run: (budget) => {
       const removal = this.removals[0] as Removal;
       const progress = removal.run(budget);
+      if (removal.hasBegun) this.incompleteHash = undefined;
       if (progress !== "done") return progress;
       this.removals.shift();
       this.compactionsFinished++;
-      this.lastCompaction = removal;
-      if (removal.hash !== undefined) this.rememberHash(removal.hash);
+      const { revision, removed, isHashed, hash } = removal;
+      this.lastCompaction = { revision, removed, isHashed, hash };
+      if (hash !== undefined) this.rememberHash(hash);
+      else this.incompleteHash = removal.incompleteHash;
       return "done";
     },
   };
@@ -345,9 +370,18 @@ export class MvccStore implements KeyValueStore {
     const { state } = this;
     state.backend.put("meta", SCHEDULED_COMPACTION, revisionKey(revision, 0, false));
     state.scheduledMark = revision;
-    this.removals.push(new Removal(state, revision, state.compactRevision, isHashed));
+    this.removals.push(
+      new Removal(state, revision, state.compactRevision, isHashed, this.hashedAtOnceBytesMax),
+    );
     state.compactRevision = revision;
     this.compactionsScheduled++;
+  }
+
+  /** Several callers can have asked at the same time. The first result counts. */
+  private completeHash(hash: CompactionHash): void {
+    if (this.incompleteHash?.revision !== hash.revision) return;
+    this.incompleteHash = undefined;
+    this.rememberHash(hash);
   }
 
   private rememberHash(hash: CompactionHash): void {

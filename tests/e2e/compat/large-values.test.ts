@@ -73,3 +73,40 @@ test("large values stay intact, and HashKV equals upstream's", {
     });
   }
 });
+
+test("the hash of a compaction in a database above 32 MiB equals upstream's, until the next compaction", {
+  skip: withoutUpstream("etcd"),
+}, async (t) => {
+  const cluster = await Cluster.createIn(t, 2, { program: ours("etcd") });
+  const [member, peer] = cluster.members as [Member, Member];
+  await Promise.all([member.start(), peer.start(upstream("etcd"))]);
+  const put = async (key: number, bytes: number) => {
+    const value = seededValue(key, bytes).toString("base64");
+    return Number((await call(member, "kv/put", { key: btoa(`key/${key}`), value })).header.revision);
+  };
+  const compact = async (round: number) => {
+    for (let i = 0; i < 5; i++) await put(round + (i % 3), 3000);
+    await call(member, "kv/deleterange", { key: btoa(`key/${20 + round}`) });
+    const revision = await put(round, 100);
+    await call(peer, "kv/compaction", { revision, physical: true });
+    await eventually(() =>
+      assert.match(member.log, new RegExp(`finished scheduled compaction.*:${revision},`)),
+    );
+    return revision;
+  };
+  const hashOf = async (each: Member, revision: number) => {
+    const { hash, compact_revision } = await call(each, "maintenance/hashkv", { revision });
+    return { hash, compact_revision };
+  };
+  for (let key = 0; key < 50; key++) await put(key, 1_000_000);
+
+  const first = await compact(0);
+  assert.doesNotMatch(member.log, /storing new hash/);
+  assert.deepEqual(await hashOf(member, first), await hashOf(peer, first));
+  const unasked = await compact(1);
+  const last = await compact(2);
+  for (const revision of [first, last])
+    assert.deepEqual(await hashOf(member, revision), await hashOf(peer, revision));
+  const lost = await post(member, "maintenance/hashkv", { revision: unasked });
+  assert.match(await lost.text(), /required revision has been compacted/);
+});

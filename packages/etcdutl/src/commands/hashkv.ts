@@ -45,7 +45,7 @@ function hashKv(database: DatabaseFile, requested: number): HashOutcome {
   if (revision > 0 && revision < compacted)
     throw new CommandError(EXIT_ERROR, "mvcc: required revision has been compacted");
   const kept = keptRevisions(database, revision, compacted);
-  const hash = new RevisionHash(compacted, false);
+  const hash = new RevisionHash(compacted);
   database.forEach("key", (cursor) => {
     const { main, sub, tombstone } = revisionOf(database, cursor.keyCopy());
     if (main > revision) return;

@@ -8,7 +8,7 @@ import type { DiskFile } from "@etcd-ts/storage";
 import { crc32 } from "./real-crc32.ts";
 
 export const MAGIC = utf8Bytes("etcdtsIX");
-export const VERSION = 6;
+export const VERSION = 7;
 export const FRAME_BYTES = 12;
 
 export const BlockKind = { head: 1, keys: 2, histories: 3, generations: 4, end: 5 } as const;
@@ -45,8 +45,8 @@ export interface CheckpointHead extends CheckpointIdentity {
 export interface RecordTail {
   readonly fromMain: number;
   readonly fromMinor: number;
-  readonly count: number;
-  readonly crc: number;
+  /** The CRC-32C of each record's key and value, in order. */
+  readonly crcs: readonly number[];
 }
 
 /** The file is not a complete checkpoint of this database, and is not used. */
@@ -56,7 +56,7 @@ export class CheckpointDiscarded extends Error {
 
 const SYNC_BYTES = 8 * 1024 * 1024;
 const HEAD_BYTES = 64;
-const END_BYTES = 24;
+const END_BYTES = 16;
 
 export function encodeHead(head: CheckpointHead): Block {
   const payload = new Uint8Array(HEAD_BYTES);
@@ -91,24 +91,23 @@ export function decodeHead({ kind, payload }: Block): CheckpointHead {
   };
 }
 
-export function encodeEnd({ fromMain, fromMinor, count, crc }: RecordTail): Block {
-  const payload = new Uint8Array(END_BYTES);
+export function encodeEnd({ fromMain, fromMinor, crcs }: RecordTail): Block {
+  const payload = new Uint8Array(END_BYTES + 4 * crcs.length);
   const view = new DataView(payload.buffer);
   view.setFloat64(0, fromMain, true);
   view.setFloat64(8, fromMinor, true);
-  view.setUint32(16, count, true);
-  view.setUint32(20, crc, true);
+  for (const [i, crc] of crcs.entries()) view.setUint32(END_BYTES + 4 * i, crc, true);
   return { kind: BlockKind.end, payload };
 }
 
 export function decodeEnd(payload: Uint8Array): RecordTail {
-  if (payload.length !== END_BYTES) throw new CheckpointDiscarded("its end is not one");
+  const count = (payload.length - END_BYTES) / 4;
+  if (count < 0 || !Number.isInteger(count)) throw new CheckpointDiscarded("its end is not one");
   const view = new DataView(payload.buffer, payload.byteOffset, payload.length);
   return {
     fromMain: view.getFloat64(0, true),
     fromMinor: view.getFloat64(8, true),
-    count: view.getUint32(16, true),
-    crc: view.getUint32(20, true),
+    crcs: Array.from({ length: count }, (_, i) => view.getUint32(END_BYTES + 4 * i, true)),
   };
 }
 

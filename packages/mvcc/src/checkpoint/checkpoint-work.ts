@@ -9,11 +9,13 @@ import {
   type Disk,
   type DiskFile,
   encodeRecordKey,
+  minorOf,
   NodeFile,
   parentOf,
   RecordLoader,
   type VisitRecord,
 } from "@etcd-ts/storage";
+import { forgetObsolete } from "../compaction/obsolete-changes.ts";
 import { KeyIndex, type KeyIndexOptions } from "../index/key-index.ts";
 import { IndexRestore } from "../restore/index-restore.ts";
 import { generationsFromOf, type MarkedRevisions, type ReadyIndex } from "../restore/restoration.ts";
@@ -125,6 +127,8 @@ export function removeCheckpoint(disk: Disk, path: string): void {
 }
 
 export interface ReadCheckpoint extends ReadyIndex {
+  /** The revision at which the checkpoint was made. */
+  readonly revision: number;
   /** How many database records came after the checkpoint. */
   readonly added: number;
 }
@@ -179,23 +183,34 @@ export class CheckpointReading {
   /** Returns the index with everything that the database holds. */
   complete(disk: Disk, demand: CheckpointRequirements): ReadCheckpoint {
     this.mustFit(demand);
-    this.mustHaveRecordsOf(disk, demand.database);
-    const { lastMain, count: added } = this.addRecordsBehind(disk, demand.database);
-    return { parts: this.index.detach(), lastMain, added };
+    const { index, head } = this;
+    const { database, finishedMark, scheduledMark } = demand;
+    this.mustHaveRecordsOf(disk, database, Math.max(finishedMark, scheduledMark));
+    const { lastMain, count: added } = this.addRecordsBehind(disk, database);
+    // A removal that was not finished starts again, and then deletes some records a second time.
+    if (finishedMark > head.finishedMark) forgetObsolete(index, finishedMark);
+    return { parts: index.detach(), lastMain, revision: head.revision, added };
   }
 
-  /** Checks that the database's records just before the checkpoint are unchanged. */
-  private mustHaveRecordsOf(disk: Disk, database: CommittedDatabase): void {
-    const { end, head } = this;
-    const tail = new TailCheck();
-    visitRecords(disk, database, end.fromMain, (main, sub, tombstone, bytes, start, stop) => {
-      if (main > head.revision) return false;
-      if (main > end.fromMain || 2 * sub + (tombstone ? 1 : 0) >= end.fromMinor)
-        tail.add(main, sub, tombstone, bytes, start, stop);
-      return true;
+  /**
+   * Checks that the database's records just before the checkpoint are unchanged. Up to `compacted`
+   * some may be gone, but a compaction at or below the checkpoint's revision keeps the last one.
+   */
+  private mustHaveRecordsOf(disk: Disk, database: CommittedDatabase, compacted: number): void {
+    const { fromMain, fromMinor, crcs } = this.end;
+    let next = 0;
+    let isSame = true;
+    let mayLack = fromMain <= compacted;
+    visitRecords(disk, database, fromMain, (main, sub, tombstone, bytes, start, end) => {
+      if (main > this.head.revision) return false;
+      if (main === fromMain && minorOf(sub, tombstone) < fromMinor) return true;
+      const at = crcs.indexOf(recordCrc(main, sub, tombstone, bytes, start, end), next);
+      isSame = at === next || (at > next && mayLack);
+      next = at + 1;
+      mayLack = main <= compacted;
+      return isSame;
     });
-    const { count, crc } = tail.result();
-    if (count !== end.count || crc !== end.crc)
+    if (!isSame || next !== crcs.length)
       throw new CheckpointDiscarded("the database is not the one that it was made of");
   }
 
@@ -213,8 +228,11 @@ export class CheckpointReading {
     // A replacement can have the same last records, and differ in the corrupt one that it replaces.
     if (head.memberId !== demand.writerId)
       throw new CheckpointDiscarded("the database was last written by another member or program");
-    if (head.finishedMark !== demand.finishedMark || head.scheduledMark !== demand.scheduledMark)
-      throw new CheckpointDiscarded("the database has been compacted since");
+    // A compaction may have removed the tombstone of a key that the checkpoint knows as live.
+    if (Math.max(demand.finishedMark, demand.scheduledMark) > head.revision)
+      throw new CheckpointDiscarded("the database has been compacted beyond it");
+    if (demand.finishedMark < head.finishedMark || demand.scheduledMark < head.scheduledMark)
+      throw new CheckpointDiscarded("the database lacks its last compaction");
     if (head.consistentIndex > demand.consistentIndex)
       throw new CheckpointDiscarded("the database ends before it");
   }
@@ -222,45 +240,29 @@ export class CheckpointReading {
 
 /** The last records up to a revision. */
 function lastRecords(disk: Disk, database: CommittedDatabase, revision: number): RecordTail {
-  const tail = new TailCheck();
   const from = Math.max(0, revision - TAIL_RECORDS + 1);
+  const records: { readonly main: number; readonly minor: number; readonly crc: number }[] = [];
   visitRecords(disk, database, from, (main, sub, tombstone, bytes, start, end) => {
-    if (main <= revision) tail.add(main, sub, tombstone, bytes, start, end);
-    return main <= revision;
+    if (main > revision) return false;
+    // One revision can have millions of records.
+    if (records.length === 2 * TAIL_RECORDS) records.splice(0, TAIL_RECORDS);
+    records.push({
+      main,
+      minor: minorOf(sub, tombstone),
+      crc: recordCrc(main, sub, tombstone, bytes, start, end),
+    });
+    return true;
   });
-  const result = tail.result();
-  return result.count === 0 ? { ...result, fromMain: from } : result;
+  const tail = records.slice(-TAIL_RECORDS);
+  return {
+    fromMain: tail[0]?.main ?? from,
+    fromMinor: tail[0]?.minor ?? 0,
+    crcs: tail.map(({ crc }) => crc),
+  };
 }
 
-/** Remembers the last of the records added: where they begin, and the CRC over their CRCs. */
-class TailCheck {
-  private added = 0;
-  private readonly crcs = new Uint32Array(TAIL_RECORDS);
-  private readonly mains = new Float64Array(TAIL_RECORDS);
-  private readonly minors = new Float64Array(TAIL_RECORDS);
-
-  readonly add: VisitRecord = (main, sub, tombstone, bytes, start, end) => {
-    const at = this.added++ % TAIL_RECORDS;
-    this.crcs[at] = crc32cUpdate(crc32cUpdate(0, encodeRecordKey(main, sub, tombstone)), bytes, start, end);
-    this.mains[at] = main;
-    this.minors[at] = 2 * sub + (tombstone ? 1 : 0);
-    return true;
-  };
-
-  result(): RecordTail {
-    const count = Math.min(this.added, TAIL_RECORDS);
-    const first = this.added - count;
-    const bytes = new Uint8Array(4 * count);
-    const view = new DataView(bytes.buffer);
-    for (let i = 0; i < count; i++)
-      view.setUint32(4 * i, this.crcs[(first + i) % TAIL_RECORDS] as number, true);
-    return {
-      fromMain: count === 0 ? 0 : (this.mains[first % TAIL_RECORDS] as number),
-      fromMinor: count === 0 ? 0 : (this.minors[first % TAIL_RECORDS] as number),
-      count,
-      crc: crc32cUpdate(0, bytes),
-    };
-  }
+function recordCrc(...[main, sub, tombstone, bytes, start, end]: Parameters<VisitRecord>): number {
+  return crc32cUpdate(crc32cUpdate(0, encodeRecordKey(main, sub, tombstone)), bytes, start, end);
 }
 
 /** Visits the records from a main revision on, until `visit` returns false. */

@@ -7,7 +7,7 @@ import { FaultyDisk } from "@etcd-ts/storage/testing";
 import { contentsOf } from "../index/index-contents.ts";
 import { CHECKPOINT, readCheckpoint, World } from "../testing/checkpoint-world.ts";
 import { CheckpointDiscarded } from "./checkpoint-format.ts";
-import { CheckpointWriting, removeCheckpoint } from "./checkpoint-work.ts";
+import { CheckpointReading, CheckpointWriting, removeCheckpoint } from "./checkpoint-work.ts";
 
 /**
  * A store with a history. It writes a checkpoint while writes go on, and `tail` more records
@@ -126,11 +126,47 @@ test("a checkpoint of another member, another compaction or a later database is 
   readCheckpoint(world.disk);
 });
 
-test("a database compacted since its checkpoint is read in full", () => {
+test("a checkpoint is used after a kill at any step of a compaction up to its revision", () => {
+  let interrupted = 0;
+  for (let seed = 0; seed < (IS_LONG ? 200 : 16); seed++) {
+    const random = new SeededRandom(seed);
+    const world = worldOf(seed, random.below(100));
+    const { store } = world;
+    const { revision } = new CheckpointReading(world.disk, CHECKPOINT, { nodeEntriesMax: 8, hashSeed: 1 })
+      .head;
+    const first = store.compactRevision + 2;
+    if (first >= revision) continue;
+    if (seed % 2 === 0) world.compact(first + random.below(revision - first));
+    const last = seed % 4 < 2 ? revision : revision - random.below(revision - store.compactRevision);
+    world.apply(() => assert.equal(store.compact(last), undefined));
+    for (let steps = random.below(100); steps > 0; steps--) {
+      world.continueRemoval(10);
+      world.write(random);
+    }
+    world.commit();
+    if (store.compaction !== undefined) interrupted++;
+    world.close();
+    const copy = world.disk.fork();
+    const [quick, full] = [new World(copy, readCheckpoint(copy)), new World(world.disk)].map((restarted) => {
+      restarted.finishRemovals();
+      // New keys take the slots that the compaction has freed.
+      const later = new SeededRandom(seed);
+      for (let i = 0; i < 50; i++) restarted.write(later);
+      restarted.store.invariants();
+      const hash = restarted.store.hashKv(0);
+      restarted.run(hash);
+      return [contentsOf(restarted.index), restarted.leases.attached, hash.outcome];
+    });
+    assert.deepEqual(quick, full, `seed ${seed}`);
+  }
+  assert.ok(interrupted >= 3, `${interrupted} compactions were interrupted`);
+});
+
+test("a database compacted beyond its checkpoint is read in full", () => {
   const world = worldOf(13, 100);
   world.compact(world.store.currentRevision - 50);
   world.close();
-  assert.throws(() => readCheckpoint(world.disk), /compacted since/);
+  assert.throws(() => readCheckpoint(world.disk), /compacted beyond it/);
 });
 
 test("a database with another history, or an older one, is read in full", () => {

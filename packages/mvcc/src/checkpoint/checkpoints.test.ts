@@ -51,7 +51,7 @@ class Host {
       },
     });
     if (read !== undefined) {
-      this.checkpoints.startedFrom(read.added);
+      this.checkpoints.startedFrom(read);
       this.added = read.added;
     }
     this.checkpoints.run(0);
@@ -120,16 +120,42 @@ test("few changes wait for the interval, and no changes cause no checkpoint", ()
   assert.deepEqual(host.pass(3000), []);
 });
 
-test("a compaction ends the checkpoint in progress, and the next begins after the pause", () => {
+test("a removal waits for the checkpoint in progress, which stays valid after it", () => {
   const host = new Host();
+  const { world } = host;
   host.write(150);
   host.pass(200);
-  host.world.compact(100);
-  assert.deepEqual(host.pass(50), ["abandon-checkpoint"]);
-  assert.ok(!host.world.disk.exists(CHECKPOINT));
-  assert.equal(host.pass(500).at(-1), "end-checkpoint");
-  host.world.close();
-  readCheckpoint(host.world.disk);
+  world.apply(() => world.store.compact(100));
+  assert.equal(world.store.compaction?.run(1000), "more");
+  assert.equal(world.store.counters.compactedRecords, 0);
+  host.commit();
+  world.finishRemovals();
+  assert.deepEqual(host.pass(500), []);
+  world.close();
+  assert.deepEqual(
+    contentsOf(new World(world.disk, readCheckpoint(world.disk)).index),
+    contentsOf(world.index),
+  );
+});
+
+test("a compaction beyond the last checkpoint gets a new checkpoint at once, but not twice within a pause", () => {
+  const host = new Host();
+  const { world } = host;
+  const compact = () => world.apply(() => world.store.compact(world.store.currentRevision));
+  host.write(50);
+  compact();
+  assert.ok(host.pass(50).length > 0, "the pause does not apply");
+  host.write(20);
+  compact();
+  host.commit();
+  assert.deepEqual(host.pass(20), [], "the first removal is not delayed again");
+  world.apply(() => world.run(world.store.compaction!));
+  host.commit();
+  assert.deepEqual(host.pass(20), [], "nor is the second");
+  world.finishRemovals();
+  assert.equal(host.pass(200).at(-1), "end-checkpoint");
+  world.close();
+  readCheckpoint(world.disk);
 });
 
 test("a clean stop writes a checkpoint only if enough has changed", () => {

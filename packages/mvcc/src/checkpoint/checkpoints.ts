@@ -3,16 +3,19 @@
  * thread, a few at a time. Before the last block, the database is made durable at the checkpoint's
  * revision; its root is pinned while the thread reads the records that the checkpoint must match.
  *
- * A checkpoint is due when the last one lacks so many changes that a start would be slower, or when
- * a compaction has made it useless. But the pause between two is in proportion to the cost of
- * writing one, about two hundredths of the loop's time for any number of keys. A compaction that is
- * scheduled while a checkpoint is being written ends it.
+ * A checkpoint is due when the last one lacks so many changes that a start would be slower. But the
+ * pause between two is in proportion to the cost of writing one, a few hundredths of the loop's
+ * time for any number of keys and changes.
+ *
+ * A checkpoint stays valid through compactions up to its revision. Before a removal goes beyond
+ * that, a new one is written at once, unless the same has happened within one pause. Removals wait while one is being written.
  */
 
 import { assert } from "@etcd-ts/base";
 import { type Backend, type CommittedRoot, hasChecksums, type PinnedRoot } from "@etcd-ts/storage";
 import type { KeyValueStore, QuiescentIndex } from "../state/store-types.ts";
 import { type Block, encodeHead } from "./checkpoint-format.ts";
+import type { ReadCheckpoint } from "./checkpoint-work.ts";
 import { IndexImage } from "./index-image.ts";
 
 /** How often checkpoints are written. */
@@ -53,6 +56,10 @@ const SLICE = 1000;
 /** The shortest pause after a slice, and the pause in proportion to the time of that slice. */
 const SLICE_PAUSE_MS = 2;
 const PAUSE_PER_SLICE = 4;
+/** While a removal waits, slices are larger and the pause is shorter by this factor. */
+const URGENT_SPEEDUP = 4;
+/** The pause between two checkpoints, in proportion to the time of all slices of the last one. */
+const PAUSE_PER_CHECKPOINT = 30;
 const BLOCKS_IN_FLIGHT_MAX = 4;
 
 /** Commands to the host about the checkpoint that is being written. */
@@ -76,6 +83,9 @@ export interface CheckpointsContext {
   whenCommitted(index: number, then: () => void): void;
 }
 
+/** The checkpoint that a start has used. */
+export type UsedCheckpoint = Pick<ReadCheckpoint, "revision" | "added">;
+
 export interface LastCheckpoint {
   readonly revision: number;
   blocks(): Iterable<Block>;
@@ -84,7 +94,8 @@ export interface LastCheckpoint {
 interface Writing {
   readonly image: IndexImage;
   readonly consistentIndex: number;
-  readonly compactionsScheduled: number;
+  readonly isUrgent: boolean;
+  readonly resumeRemovals: () => void;
   blocksInFlight: number;
   /** "no" while blocks remain, "waits" until the database is durable, and then its pinned root. */
   ending: "no" | "waits" | PinnedRoot;
@@ -92,25 +103,22 @@ interface Writing {
 
 export class Checkpoints {
   private writing: Writing | undefined;
-  /**
-   * The index's changes at the last checkpoint, of this run or the one before, and the compaction
-   * that it included.
-   */
+  /** The index's changes at the last checkpoint, of this run or the one before, and its revision. */
   private lastChanges = Number.NEGATIVE_INFINITY;
-  private lastMark = 0;
+  private lastRevision = 0;
   private lastEndMs = Number.NEGATIVE_INFINITY;
+  private lastUrgentEndMs = Number.NEGATIVE_INFINITY;
+  private slicesMs = 0;
   private resumesAtMs = 0;
   /** The member is stopping: the last checkpoint is made at once, and no other begins. */
   private stopped = false;
 
   constructor(private readonly context: CheckpointsContext) {}
 
-  /**
-   * Call if the member started from a checkpoint. `added`: how many later records the database had.
-   */
-  startedFrom(added: number): void {
+  /** Call if the member started from a checkpoint. */
+  startedFrom({ revision, added }: UsedCheckpoint): void {
     this.lastChanges = -added;
-    this.lastMark = this.context.store.compactRevision;
+    this.lastRevision = revision;
   }
 
   /** Runs a slice, or begins a checkpoint if one is due. */
@@ -119,9 +127,11 @@ export class Checkpoints {
     if (this.writing === undefined) return this.begin();
     this.resumesAtMs = nowMs + SLICE_PAUSE_MS;
     const beganAtMs = this.context.clockMs();
-    this.runSlice(this.writing);
+    const speedup = this.context.store.nextRemoval === undefined ? 1 : URGENT_SPEEDUP;
+    this.runSlice(this.writing, speedup * SLICE);
     const tookMs = this.context.clockMs() - beganAtMs;
-    this.resumesAtMs = nowMs + Math.max(SLICE_PAUSE_MS, PAUSE_PER_SLICE * tookMs);
+    this.slicesMs += tookMs;
+    this.resumesAtMs = nowMs + Math.max(SLICE_PAUSE_MS, (PAUSE_PER_SLICE * tookMs) / speedup);
   }
 
   /** Whether `run` would do anything now. */
@@ -181,21 +191,28 @@ export class Checkpoints {
     this.abandon(this.lastEndMs);
   }
 
+  /** Whether the next removal would make the last checkpoint useless. */
+  private get isUrgent(): boolean {
+    return (this.context.store.nextRemoval ?? 0) > this.lastRevision;
+  }
+
   private isDue(nowMs: number): boolean {
     const { pace } = this.context;
     if (pace === undefined) return false;
     const { keysMin, pauseMsMin, pauseMsPerKey, intervalMs, changes, changesAfterInterval } = pace;
+    const { store } = this.context;
     const sinceMs = nowMs - this.lastEndMs;
-    if (sinceMs < pauseMsMin) return false;
-    const quiescent = this.context.store.quiescentIndex;
-    if (quiescent === undefined || sinceMs < quiescent.index.slots.count * pauseMsPerKey) return false;
+    const pausedMs = this.isUrgent ? nowMs - this.lastUrgentEndMs : sinceMs;
+    if (pausedMs < Math.max(pauseMsMin, PAUSE_PER_CHECKPOINT * this.slicesMs)) return false;
+    const quiescent = store.quiescentIndex;
+    if (quiescent === undefined || pausedMs < quiescent.index.slots.count * pauseMsPerKey) return false;
     return this.isBehind(quiescent, keysMin, sinceMs < intervalMs ? changes : changesAfterInterval);
   }
 
   private isBehind({ index }: QuiescentIndex, keysMin: number, changes: number): boolean {
     if (index.slots.count < keysMin) return false;
     const hasChanged =
-      index.changes - this.lastChanges >= changes || this.context.store.compactRevision !== this.lastMark;
+      index.changes - this.lastChanges >= changes || this.context.store.compactRevision > this.lastRevision;
     return hasChanged && this.isDatabaseVerified();
   }
 
@@ -212,12 +229,15 @@ export class Checkpoints {
     const quiescent = this.context.store.quiescentIndex;
     assert(quiescent !== undefined, "a checkpoint begins between writes");
     const { head, image } = this.imageOf(quiescent);
-    this.lastMark = this.context.store.compactRevision;
+    const { isUrgent } = this;
+    this.slicesMs = 0;
+    this.lastRevision = quiescent.revision;
     this.lastChanges = quiescent.index.changes;
     this.writing = {
       image,
       consistentIndex: this.context.backend.consistentIndex,
-      compactionsScheduled: this.context.store.compactionsScheduled,
+      isUrgent,
+      resumeRemovals: this.context.store.delayRemovals(),
       blocksInFlight: 0,
       ending: "no",
     };
@@ -244,16 +264,11 @@ export class Checkpoints {
     return { head, image: new IndexImage(index, revision) };
   }
 
-  private runSlice(writing: Writing): void {
-    const { store } = this.context;
-    if (store.compactionsScheduled !== writing.compactionsScheduled) {
-      this.abandon(this.resumesAtMs);
-      return;
-    }
+  private runSlice(writing: Writing, budget: number): void {
     if (writing.ending !== "no" || writing.blocksInFlight >= BLOCKS_IN_FLIGHT_MAX) return;
     // During a write that takes several slices, the index is ahead of the revision. The image skips
     // those changes.
-    const block = writing.image.run(SLICE);
+    const block = writing.image.run(budget);
     if (block !== undefined) this.hand(writing, block);
     else if (writing.image.isDone) this.end(writing);
   }
@@ -279,19 +294,18 @@ export class Checkpoints {
     });
   }
 
-  /**
-   * Abandons the checkpoint, because a compaction has made it useless or the member stops. If the
-   * thread already has the last command, it finishes.
-   */
+  /** If the thread already has the last command, it finishes. */
   private abandon(nowMs: number): void {
     if (this.writing === undefined || typeof this.writing.ending !== "string") return;
     this.context.command({ kind: "abandon-checkpoint" });
-    this.lastMark = Number.NaN;
+    this.lastChanges = Number.NEGATIVE_INFINITY;
     this.close(nowMs);
   }
 
   private close(nowMs: number): void {
     this.writing?.image.close();
+    this.writing?.resumeRemovals();
+    if (this.writing?.isUrgent) this.lastUrgentEndMs = nowMs;
     this.writing = undefined;
     this.lastEndMs = nowMs;
   }

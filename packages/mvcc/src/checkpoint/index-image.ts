@@ -3,9 +3,8 @@
  * on; changes above the revision are skipped. There are three passes: all keys in order; older
  * changes of the keys that have some; creations and deletions.
  *
- * The image is only valid until a compaction is scheduled: the caller must then give it up. The
- * index knows the leases of current key-values only, so it reports those that are superseded in the
- * meantime.
+ * No removal may run until the image is closed. The index knows the leases of current key-values
+ * only, so it reports those that are superseded in the meantime.
  */
 
 import { assert } from "@etcd-ts/base";

@@ -1,100 +1,118 @@
 /**
- * Removes records after a compaction at revision C (`disk-formats.md` 5.1). Of each key's changes
- * at or below C only the newest stays, and a tombstone stays only if it lies exactly at C. Removals
- * run one at a time, in order.
+ * Removes records after a compaction at revision C. Removals run one at a time, in order.
  *
- * A slice reads records of the database in order of revisions, asks the index which ones are kept,
- * adds all to the compaction's hash, and deletes the others from database and index together. The
- * oldest records of a key go first. So index and database agree after every slice, and a restart,
- * which rebuilds the index from the database, is safe after each.
+ * The index says which records are obsolete (`obsolete-changes.ts`), so the records that stay are
+ * not read. A slice deletes the next ones from database and index together, and keeps digests of
+ * those that the compaction's hash covers (`compaction-hash.ts`). The oldest records of a key go
+ * first. So index and database agree after every slice, and a restart, which rebuilds the index
+ * from the database, is safe after each.
  *
  * The mark `scheduledCompactRev` is committed no later than the first deletion, because batches
- * keep the order of writes. After a crash the compaction is therefore found, and starts again from
- * the first record.
+ * keep the order of writes. After a crash the compaction is therefore found, and starts again.
  */
 
 import { assert, EMPTY_BYTES } from "@etcd-ts/base";
-import { MISS, type VisitRecord } from "@etcd-ts/storage";
+import { addDigest, MISS, minorOf } from "@etcd-ts/storage";
 import { LIVE } from "../index/key-slots.ts";
 import { CountScan } from "../read/count-scan.ts";
-import { keyIn, revisionKey } from "../records/key-value.ts";
-import { RevisionHash } from "../records/revision-hash.ts";
+import { FetchSize } from "../read/key-value-reader.ts";
+import { revisionKey } from "../records/key-value.ts";
+import { damaged } from "../records/record-check.ts";
 import type { StoreState } from "../state/store-state.ts";
 import type { CompactionHash, FinishedCompaction, Progress, Task } from "../state/store-types.ts";
+import { CompactionHashTask, type IncompleteHash } from "./compaction-hash.ts";
+import { type ObsoleteChange, ObsoleteChanges } from "./obsolete-changes.ts";
 
 /** The most records in one slice. */
-export const COMPACTION_BATCH_RECORDS = 1000;
-/**
- * So many bytes of a key, which is looked up, or of a record, which is hashed, count as a record.
- */
-const KEY_BYTES_PER_RECORD = 1024;
+const COMPACTION_BATCH_RECORDS = 1000;
+/** So many bytes of a record, which is read and hashed, count as a record. */
 const BYTES_PER_RECORD = 16 * 1024;
+/** So many bytes of a key, which may be looked up, count as a record. */
+const KEY_BYTES_PER_RECORD = 1024;
+/** A slice of the hash may do this many times as many of its own units of work. */
+const HASH_UNITS_PER_RECORD = 16;
 export const SCHEDULED_COMPACTION = Buffer.from("scheduledCompactRev");
 export const FINISHED_COMPACTION = Buffer.from("finishedCompactRev");
 
 export class Removal implements Task, FinishedCompaction {
-  /** Set when the removal is done, if this compaction's hash is to be kept. */
+  /** Set when the removal is done, if its hash was completed at once. */
   hash: CompactionHash | undefined;
+  /** Undefined if the compaction has no hash. */
+  readonly incompleteHash: IncompleteHash | undefined;
   removed = 0;
-  private hashing: RevisionHash | undefined;
+  /** Undefined until the removal has begun. */
+  private obsolete: ObsoleteChanges | undefined;
   private counting: CountScan | undefined;
-  private hasBegun = false;
-
-  // The next slice begins behind this record.
-  private main = -1;
-  private sub = 0;
-
-  // The present slice.
-  private visited = 0;
-  private budget = 0;
-  private readonly dropped: Dropped[] = [];
+  /** If the compaction keeps no record at all, upstream hashes those below the previous one too. */
+  private keepsNothing = false;
+  /** The next changes to remove. Their records are fetched together. */
+  private group: ObsoleteChange[] = [];
+  /** How many of the group were removed, and the bytes that were read for them. */
+  private groupCount = 0;
+  private groupBytes = 0;
+  private readonly fetchSize = new FetchSize();
+  private hashing: CompactionHashTask | undefined;
+  /** What is left of the budget. Slices that end in a miss share one, since no pause follows them. */
+  private left = 0;
+  private hasMissed = false;
 
   /**
    * `previousRevision`: the compaction before. `isHashed`: that one was finished when this one was
-   * requested.
+   * requested. `hashedAtOnceBytesMax`: see `StoreOptions`.
    */
   constructor(
     private readonly state: StoreState,
     readonly revision: number,
     private readonly previousRevision: number,
-    private readonly isHashed: boolean,
-  ) {}
-
-  run(budget: number): Progress {
-    if (this.state.isWriting || this.state.isReadBelow(this.revision)) return "more";
-    this.state.removedRevision = this.revision;
-    if (!this.hasBegun) {
-      const isPrepared = this.begin(budget);
-      if (!isPrepared) return "more";
-    }
-    this.visited = 0;
-    this.budget = Math.min(budget, COMPACTION_BATCH_RECORDS);
-    const view = this.state.backend.current();
-    const missed = view.scanRecords(Math.max(this.main, 0), this.sub, this.revision + 1, this.visit);
-    this.drop();
-    if (missed === MISS) return "miss";
-    if (this.visited >= this.budget) return "more";
-    this.finish();
-    return "done";
+    readonly isHashed: boolean,
+    private readonly hashedAtOnceBytesMax: number,
+  ) {
+    const removed = { chunks: [], count: 0 };
+    if (isHashed) this.incompleteHash = { revision, compactRevision: previousRevision, removed };
   }
 
-  /**
-   * Prepares the hash and the index. Returns false while keys are still being counted: if no key
-   * lives at the revision and no tombstone lies exactly there, the compaction keeps nothing.
-   */
-  private begin(budget: number): boolean {
+  /** Whether the index may lack changes that the previous compaction has left. */
+  get hasBegun(): boolean {
+    return this.counting !== undefined || this.obsolete !== undefined;
+  }
+
+  run(budget: number): Progress {
+    const { state } = this;
+    if (state.isWriting || state.removalDelays > 0 || state.isReadBelow(this.revision)) return "more";
+    state.removedRevision = this.revision;
+    if (!this.hasMissed) this.left = Math.min(budget, COMPACTION_BATCH_RECORDS);
+    const progress = this.runSlice();
+    this.hasMissed = progress === "miss";
+    if (progress === "done") this.finish();
+    return progress;
+  }
+
+  private runSlice(): Progress {
+    const budget = this.left;
+    if (this.hashing === undefined) {
+      this.obsolete ??= this.begin();
+      if (this.obsolete === undefined) return "more";
+      this.left = this.obsolete.collect(this.left);
+      const progress = this.remove(this.obsolete);
+      if (progress !== "done") return progress;
+      this.hashing = this.maybeBeginHash();
+    }
+    return this.hashing?.run(budget * HASH_UNITS_PER_RECORD) ?? "done";
+  }
+
+  /** Prepares the hash and the index. Returns undefined while keys are still being counted. */
+  private begin(): ObsoleteChanges | undefined {
     const { index } = this.state;
     if (this.isHashed) {
       this.counting ??= new CountScan(index, EMPTY_BYTES, undefined, this.revision);
-      const isCounted = this.counting.run(budget);
-      if (!isCounted) return false;
-      const keepsNothing = this.counting.count === 0 && !this.hasTombstoneAt(this.revision);
-      this.hashing = new RevisionHash(this.previousRevision, keepsNothing);
+      const isCounted = this.counting.run(this.left);
+      if (!isCounted) return undefined;
+      this.keepsNothing =
+        this.counting.count === 0 && index.raisedRevision === 0 && !this.hasTombstoneAt(this.revision);
     }
     index.generations.trim(this.revision + 1);
     index.generationsFrom = this.revision + 1;
-    this.hasBegun = true;
-    return true;
+    return new ObsoleteChanges(index, this.revision);
   }
 
   /** Whether a key was deleted exactly at the revision, with no later change at or below it. */
@@ -115,36 +133,79 @@ export class Removal implements Task, FinishedCompaction {
     return false;
   }
 
-  private readonly visit: VisitRecord = (main, sub, tombstone, bytes, start, end) => {
-    const { index } = this.state;
-    this.main = main;
-    this.sub = sub + 1;
-    const isRaise = end === start;
-    const key = isRaise ? EMPTY_BYTES : keyIn(bytes, start);
-    const slot = isRaise ? -1 : index.find(key);
-    const isKept = isRaise
-      ? main === index.raisedRevision
-      : slot >= 0 &&
-        (!tombstone || main === this.revision) &&
-        index.isNewestAt(slot, main, sub, this.revision);
-    this.hashing?.add(main, sub, tombstone, isKept, bytes, start, end);
-    if (!isKept) this.dropped.push({ slot, main, sub, tombstone });
-    this.visited += Math.floor(key.length / KEY_BYTES_PER_RECORD + (end - start) / BYTES_PER_RECORD);
-    this.visited++;
-    return this.visited < this.budget;
-  };
-
-  private drop(): void {
-    const { index, backend, counters } = this.state;
-    counters.compactedRecords += this.dropped.length;
-    for (const { slot, main, sub, tombstone } of this.dropped) {
-      backend.deleteRecord(main, sub, tombstone);
-      if (slot < 0) continue;
-      assert(index.isOldest(slot, main, sub), "changes are forgotten oldest first");
-      index.forgetOldest(slot);
+  private remove(obsolete: ObsoleteChanges): Progress {
+    while (this.left > 0) {
+      if (this.group.length === 0) this.takeGroup(obsolete);
+      if (this.group.length === 0) return "done";
+      const isInMemory = this.removeGroup();
+      if (!isInMemory) return "miss";
     }
-    this.removed += this.dropped.length;
-    this.dropped.length = 0;
+    return "more";
+  }
+
+  private takeGroup(obsolete: ObsoleteChanges): void {
+    if (this.groupCount > 0) this.fetchSize.onFetched(this.groupCount, this.groupBytes);
+    this.groupCount = 0;
+    this.groupBytes = 0;
+    for (let count = Math.min(this.fetchSize.kvs, this.left); count > 0; count--) {
+      const change = obsolete.take();
+      if (change === undefined) return;
+      this.group.push(change);
+    }
+  }
+
+  /**
+   * Removes changes of the group as far as the budget goes. Returns false if a record is not in
+   * memory; the pages of all later ones are then requested too.
+   */
+  private removeGroup(): boolean {
+    const { group } = this;
+    let count = 0;
+    for (; count < group.length && this.left > 0; count++) {
+      const record = this.hashedRecord(group[count]!);
+      if (record === MISS) break;
+      this.removeChange(group[count]!, record);
+    }
+    this.group = group.slice(count);
+    if (this.left <= 0 || this.group.length === 0) return true;
+    for (let i = 1; i < this.group.length; i++) this.hashedRecord(this.group[i]!);
+    return false;
+  }
+
+  /** The stored value of a change. Undefined if the hash does not cover it. */
+  private hashedRecord({ main, sub, tombstone }: ObsoleteChange): Uint8Array | undefined | typeof MISS {
+    const { previousRevision } = this;
+    if (!this.isHashed || (tombstone && main === previousRevision)) return undefined;
+    if (main <= previousRevision && !this.keepsNothing) return undefined;
+    const record = this.state.backend.current().record(main, sub, tombstone);
+    if (record === undefined) throw damaged(main, sub, "it is not there");
+    return record;
+  }
+
+  private removeChange({ main, sub, tombstone, slot }: ObsoleteChange, record: Uint8Array | undefined): void {
+    const { index, backend, counters } = this.state;
+    assert(main <= this.revision, "nothing above the compaction is removed");
+    if (record !== undefined) addDigest(this.incompleteHash!.removed, main, minorOf(sub, tombstone), record);
+    const bytes = record?.length ?? 0;
+    this.groupCount++;
+    this.groupBytes += bytes;
+    this.left -= 1 + Math.floor(bytes / BYTES_PER_RECORD);
+    backend.deleteRecord(main, sub, tombstone);
+    counters.compactedRecords++;
+    this.removed++;
+    if (slot < 0) return void index.obsoleteRaises.shift();
+    assert(index.isOldest(slot, main, sub), "changes are forgotten oldest first");
+    this.left -= Math.floor(index.records.keyLength(slot) / KEY_BYTES_PER_RECORD);
+    index.forgetOldest(slot);
+  }
+
+  /** A small database is hashed at once, so that the log shows the hash, as upstream's does. */
+  private maybeBeginHash(): CompactionHashTask | undefined {
+    const { state, incompleteHash } = this;
+    if (incompleteHash === undefined || state.backend.sizeInUse > this.hashedAtOnceBytesMax) return undefined;
+    return new CompactionHashTask(state, incompleteHash, (hash) => {
+      this.hash = hash;
+    });
   }
 
   private finish(): void {
@@ -152,15 +213,5 @@ export class Removal implements Task, FinishedCompaction {
     this.state.backend.put("meta", FINISHED_COMPACTION, revisionKey(this.revision, 0, false));
     // failpoint: compactAfterSetFinishedCompact
     this.state.finishedMark = this.revision;
-    if (this.hashing === undefined) return;
-    const { revision, previousRevision } = this;
-    this.hash = { revision, compactRevision: previousRevision, hash: this.hashing.value };
   }
-}
-
-interface Dropped {
-  readonly slot: number;
-  readonly main: number;
-  readonly sub: number;
-  readonly tombstone: boolean;
 }

@@ -14,7 +14,8 @@ const CHUNK = 4096;
 export interface GenerationParts {
   readonly revisions: readonly Float64Array<ArrayBuffer>[];
   readonly slots: readonly Int32Array<ArrayBuffer>[];
-  readonly length: number;
+  readonly first: number;
+  readonly end: number;
 }
 
 export class GenerationLog {
@@ -94,17 +95,19 @@ export class GenerationLog {
     this.slots.push(new Int32Array(CHUNK));
   }
 
-  /** Returns the memory for another thread. The log must never have been trimmed. */
+  /** Returns the memory for another thread. */
   detach(): GenerationParts {
-    assert(this.first === 0, "generations are taken apart when none is forgotten");
-    return { revisions: this.revisions, slots: this.slots, length: this.endPosition };
+    const { revisions, slots } = this;
+    const gone = this.chunksGone * CHUNK;
+    return { revisions, slots, first: this.first - gone, end: this.endPosition - gone };
   }
 
-  adopt({ revisions, slots, length }: GenerationParts): void {
+  adopt({ revisions, slots, first, end }: GenerationParts): void {
     assert(this.endPosition === 0, "only a new log takes another's generations");
     this.revisions = [...revisions];
     this.slots = [...slots];
-    this.endPosition = length;
+    this.first = first;
+    this.endPosition = end;
   }
 
   private chunkOf(position: number): number {

@@ -39,6 +39,7 @@ export interface IndexParts {
   readonly generations: GenerationParts;
   readonly newestRevision: number;
   readonly raisedRevision: number;
+  readonly obsoleteRaises: readonly number[];
 }
 
 export interface KeyIndexOptions {
@@ -89,6 +90,8 @@ export class KeyIndex {
    * read or delete. So only the newest one is kept and hashed, and it counts as a live key there.
    */
   raisedRevision = 0;
+  /** Older records without a value, in order. The next compaction removes them. */
+  obsoleteRaises: number[] = [];
   /** Number of puts and deletes since the index was created or restored. */
   changes = 0;
   /** The lease that the key had before the last change; 0n: none. */
@@ -181,7 +184,7 @@ export class KeyIndex {
     return slot;
   }
 
-  /** Makes a tombstone the newest change of a live slot. Does not update the tree. */
+  /** Makes a tombstone the newest change of a slot. Does not update the tree. */
   addTombstone(slot: number, key: Uint8Array, main: number, sub: number): void {
     const { slots } = this;
     this.change(slot, true, false, slots.create(slot), main, sub, slots.version(slot));
@@ -220,7 +223,7 @@ export class KeyIndex {
     return false;
   }
 
-  /** Returns the memory for another thread. The index must be new, and just restored. */
+  /** Returns the memory for another thread. The index must not be used afterwards. */
   detach(): IndexParts {
     this.arena.reclaim(Number.POSITIVE_INFINITY);
     return {
@@ -232,6 +235,7 @@ export class KeyIndex {
       generations: this.generations.detach(),
       newestRevision: this.newestRevision,
       raisedRevision: this.raisedRevision,
+      obsoleteRaises: this.obsoleteRaises,
     };
   }
 
@@ -244,6 +248,7 @@ export class KeyIndex {
     this.generations.adopt(parts.generations);
     this.newestRevision = parts.newestRevision;
     this.raisedRevision = parts.raisedRevision;
+    this.obsoleteRaises = [...parts.obsoleteRaises];
   }
 
   // ---- reading ----------------------------------------------------------------------------------
@@ -274,17 +279,6 @@ export class KeyIndex {
     into.version = history.version;
     into.isNewest = false;
     return true;
-  }
-
-  /**
-   * Whether the change (`main`, `sub`) of a slot is its newest at or below `revision`, even if it
-   * is a tombstone. This is what a compaction at that revision considers.
-   */
-  isNewestAt(slot: number, main: number, sub: number, revision: number): boolean {
-    const slots = this.slots;
-    const mod = slots.mod(slot);
-    if (mod <= revision) return mod === main && slots.sub(slot) === sub;
-    return this.history.find(slot, revision) && this.history.main === main && this.history.sub === sub;
   }
 
   /** Whether (`main`, `sub`) is the oldest known change of a slot. */

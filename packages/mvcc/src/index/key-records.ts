@@ -53,6 +53,11 @@ export class KeyRecords {
     return recordKey(this.arena, this.slots.record(slot));
   }
 
+  keyLength(slot: number): number {
+    const reference = this.slots.record(slot);
+    return keyLengthAt(this.arena.bytes(reference), this.arena.start(reference));
+  }
+
   /** The lease of the current key-value, also if the value is cold. 0n if there is none. */
   lease(slot: number): bigint {
     if ((this.slots.flags(slot) & LEASED) === 0) return 0n;
@@ -72,10 +77,8 @@ export class KeyRecords {
 
   /** Size of the key-value without value and lease. */
   prefixSize(slot: number): number {
-    const { slots, arena } = this;
-    const reference = slots.record(slot);
-    const keyLength = keyLengthAt(arena.bytes(reference), arena.start(reference));
-    return keyPrefixSize(keyLength, slots.create(slot), slots.mod(slot), slots.version(slot));
+    const { slots } = this;
+    return keyPrefixSize(this.keyLength(slot), slots.create(slot), slots.mod(slot), slots.version(slot));
   }
 
   // ---- writing; the caller retires the previous record ------------------------------------------

@@ -32,6 +32,8 @@ const USED = 32;
 export interface SlotsParts {
   readonly chunks: readonly ArrayBuffer[];
   readonly end: number;
+  readonly count: number;
+  readonly freeHead: number;
 }
 
 export class KeySlots {
@@ -138,17 +140,18 @@ export class KeySlots {
     (this.words[slot >> CHUNK_SHIFT] as Int32Array)[(slot & CHUNK_MASK) * WORDS + 6] = sub;
   }
 
-  /** Returns the memory for another thread. No slot may ever have been freed. */
+  /** Returns the memory for another thread. */
   detach(): SlotsParts {
-    assert(this.count === this.end, "slots are taken apart when all are in use");
-    return { chunks: this.words.map(({ buffer }) => buffer as ArrayBuffer), end: this.end };
+    const { end, count, freeHead } = this;
+    return { chunks: this.words.map(({ buffer }) => buffer as ArrayBuffer), end, count, freeHead };
   }
 
-  adopt({ chunks, end }: SlotsParts): void {
+  adopt({ chunks, end, count, freeHead }: SlotsParts): void {
     assert(this.end === 0, "only new slots take others' memory");
     for (const chunk of chunks) this.addChunk(chunk);
     this.end = end;
-    this.count = end;
+    this.count = count;
+    this.freeHead = freeHead;
   }
 
   private addChunk(buffer = new ArrayBuffer((8 * DOUBLES) << CHUNK_SHIFT)): void {

@@ -53,9 +53,10 @@ test("the hash computed from the file equals the event loop's, during writes and
 });
 
 test("every way to hash gives upstream's result at each step of a compaction, after any restores", () => {
+  let completedOnRequest = 0;
   for (let seed = 0; seed < 60; seed++) {
     const random = new SeededRandom(seed);
-    const history = new RestoredHistory();
+    const history = new RestoredHistory(seed % 3 === 0 ? Number.POSITIVE_INFINITY : 0);
     for (let step = 0; step < 60; step++) {
       const { model } = history;
       const choice = random.below(16);
@@ -71,14 +72,59 @@ test("every way to hash gives upstream's result at each step of a compaction, af
       const hashed = random.below(2) === 0 ? model.revision : Math.max(revision, model.compacted);
       history.mustAgree(hashed, `seed ${seed}, step ${step}`);
     }
+    completedOnRequest += history.completedOnRequest;
   }
+  assert.ok(completedOnRequest > 40, `${completedOnRequest} hashes were completed on request`);
+});
+
+test("a compaction reads only what it removes, and its hash is the same whenever it is completed", () => {
+  const [eager, lazy] = [Number.POSITIVE_INFINITY, 0].map((hashedAtOnceBytesMax) => {
+    const world = new World(new FaultyDisk(), undefined, { hashedAtOnceBytesMax });
+    const { store, storage } = world;
+    const put = (key: string, bytes: number) =>
+      world.apply(() => store.putOne(utf8Bytes(key), new Uint8Array(bytes), 0n));
+    for (let i = 0; i < 1000; i++) put(`pod${i}`, 5000);
+    for (let i = 0; i < 10; i++) put(`pod${i * 97}`, 10);
+    // These are more digests than a chunk holds, and than a slice takes.
+    for (let i = 0; i < 12_000; i++) put("lease", 1);
+    world.commit();
+    let readBytes = 0;
+    const read = storage.read.bind(storage);
+    storage.read = (fetch) => {
+      const nodes = read(fetch);
+      for (const { bytes } of nodes) readBytes += bytes.length;
+      return nodes;
+    };
+    const revision = store.currentRevision;
+    world.compact(revision);
+    const compactionBytes = readBytes;
+    put("pod1", 10);
+    world.apply(() => store.compact(revision + 1));
+    const task = store.hashKv(revision, (options, onHash) => {
+      assert.equal(store.compaction?.run(1000), "more", "the next removal waits");
+      const job = new RecordHash(storage.reader, world.backend.pinCommitted(), options);
+      while (!job.run());
+      onHash(job.hash);
+      return true;
+    });
+    world.run(task);
+    return { compactionBytes, outcome: task.outcome };
+  });
+  assert.deepEqual(lazy!.outcome, eager!.outcome);
+  assert.ok(eager!.compactionBytes > 5_000_000);
+  assert.ok(lazy!.compactionBytes < 1_200_000, `${lazy!.compactionBytes} bytes were read`);
 });
 
 /** A store and its model. The model finishes each compaction at once. */
 class RestoredHistory {
   readonly model = new StoreModel(encodeKv, encodeKey);
-  private world = new World(new FaultyDisk());
+  completedOnRequest = 0;
+  private world: World;
   private readonly compactionHashes = new Map<number, number>();
+
+  constructor(private readonly hashedAtOnceBytesMax: number) {
+    this.world = new World(new FaultyDisk(), undefined, { hashedAtOnceBytesMax });
+  }
 
   put(key: string, value: string): void {
     const { model, world } = this;
@@ -102,10 +148,7 @@ class RestoredHistory {
   }
 
   continueCompaction(records: number): void {
-    const { store, backend, storage } = this.world;
-    this.world.apply(() => store.compaction?.run(records));
-    const fetch = backend.takeMisses();
-    if (fetch !== undefined) backend.onPages(fetch.id, storage.read(fetch));
+    this.world.continueRemoval(records);
   }
 
   restore(bump: number): void {
@@ -143,7 +186,22 @@ class RestoredHistory {
       onHash(job.hash);
       return true;
     };
-    const isKnown = store.compactionHashes.some((known) => known.revision === revision);
+    // Both tasks begin before either has completed the hash. Sometimes writes come first.
+    const { unhashedCompaction } = store;
+    const delegates =
+      unhashedCompaction === undefined || model.revision % 3 === 0 ? [] : [undefined, hashFile];
+    for (const task of delegates.map((delegate) => store.hashKv(unhashedCompaction!, delegate))) {
+      world.run(task);
+      assert.ok(task.outcome !== undefined && task.outcome.error === undefined);
+      assert.equal(
+        task.outcome.result.hash,
+        this.compactionHashes.get(unhashedCompaction!),
+        `on request, ${where}`,
+      );
+      this.completedOnRequest++;
+    }
+    const isKnown =
+      revision === unhashedCompaction || store.compactionHashes.some((known) => known.revision === revision);
     for (const delegate of isKnown ? [] : [undefined, hashFile]) {
       const task = store.hashKv(revision, delegate);
       world.run(task);
@@ -157,6 +215,8 @@ class RestoredHistory {
     const { disk } = this.world;
     this.world.commit();
     this.world.close();
-    this.world = new World(disk, hasCheckpoint ? readCheckpoint(disk) : undefined);
+    this.world = new World(disk, hasCheckpoint ? readCheckpoint(disk) : undefined, {
+      hashedAtOnceBytesMax: this.hashedAtOnceBytesMax,
+    });
   }
 }

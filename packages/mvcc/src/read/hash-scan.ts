@@ -21,6 +21,11 @@ const change = new ResolvedChange();
 
 type HashResult = NonNullable<HashTask["outcome"]>;
 
+/** How much of the budget it costs to hash a record of this size. */
+export function hashCost(bytes: number): number {
+  return 1 + Math.floor(bytes / BYTES_PER_RECORD);
+}
+
 /** A hash that is already known, from a compaction. */
 export class KnownHash implements HashTask {
   readonly outcome: HashResult;
@@ -171,7 +176,7 @@ export class HashScan implements HashTask {
     this.main = main;
     this.sub = sub + 1;
     this.hashing!.add(main, sub, tombstone, bytes, start, end);
-    this.left -= 1 + Math.floor((end - start) / BYTES_PER_RECORD);
+    this.left -= hashCost(end - start);
     return this.left > 0;
   };
 }
@@ -186,7 +191,7 @@ export class IndexedHasher implements RecordHasher {
   /** `keyCount`: the number of live keys at `revision`. */
   constructor(index: KeyIndex, compactRevision: number, revision: number, keyCount: number) {
     this.index = index;
-    this.hash = new RevisionHash(compactRevision, false);
+    this.hash = new RevisionHash(compactRevision);
     // Without live keys, upstream hashes every record that the finished compaction leaves.
     this.visibleAt = keyCount === 0 && index.raisedRevision === 0 ? compactRevision : revision;
   }

@@ -26,9 +26,9 @@ export class KeyValueReader {
    */
   private readonly keepsValues: boolean;
   private gaps: Gap[] = [];
-  private readonly fetchSize = new FetchSize();
-  /** {@link readBytes} before the first gap. */
-  private sizeBefore = 0;
+  /** The gaps that were filled since there were none, and their bytes. */
+  private fetched = 0;
+  private fetchedBytes = 0;
   /** Bytes of the values that were read, but not added to the list. */
   private omittedBytes = 0;
 
@@ -37,6 +37,7 @@ export class KeyValueReader {
     private readonly kvs: KeyValueList,
     private readonly keysOnly: boolean,
     keepsValues: boolean,
+    private readonly fetchSize: FetchSize,
   ) {
     this.keepsValues = keepsValues;
   }
@@ -62,11 +63,17 @@ export class KeyValueReader {
     for (const gap of this.gaps) {
       const kv = storedKv(this.state, gap.main, gap.sub);
       if (kv === MISS) missing.push(gap);
-      else this.kvs.fillGap(gap.gap, this.onRead(gap.slot, kv, gap.main, gap.sub));
+      else {
+        this.fetched++;
+        this.fetchedBytes += kv.length;
+        this.kvs.fillGap(gap.gap, this.onRead(gap.slot, kv, gap.main, gap.sub));
+      }
     }
     this.gaps = missing;
     if (missing.length > 0) return false;
-    this.fetchSize.onFetched(this.readBytes - this.sizeBefore);
+    this.fetchSize.onFetched(this.fetched, this.fetchedBytes);
+    this.fetched = 0;
+    this.fetchedBytes = 0;
     return true;
   }
 
@@ -121,7 +128,6 @@ export class KeyValueReader {
   private addStored(slot: number, main: number, sub: number): void {
     const kv = storedKv(this.state, main, sub);
     if (kv === MISS) {
-      if (this.gaps.length === 0) this.sizeBefore = this.readBytes;
       this.gaps.push({ gap: this.kvs.addGap(), main, sub, slot });
       return;
     }
@@ -145,7 +151,7 @@ export function costOfBytes(bytes: number): number {
 
 const FIRST_KVS = 4;
 const KVS_MAX = 512;
-const FETCH_BYTES = 1024 * 1024;
+const FETCH_BYTES = 3 * 1024 * 1024;
 
 /**
  * How many key-values a read fetches from the database at a time. Their sizes are known only when
@@ -154,10 +160,10 @@ const FETCH_BYTES = 1024 * 1024;
 export class FetchSize {
   kvs = FIRST_KVS;
 
-  /** Called when the last fetch has brought this many bytes. */
-  onFetched(bytes: number): void {
-    if (bytes > FETCH_BYTES) this.kvs = Math.max(1, this.kvs >> 2);
-    else if (bytes < FETCH_BYTES / 8) this.kvs = Math.min(this.kvs * 8, KVS_MAX);
+  /** Called when the last fetch has brought this many key-values and bytes. */
+  onFetched(count: number, bytes: number): void {
+    const fitting = Math.floor((FETCH_BYTES * count) / Math.max(bytes, 1));
+    this.kvs = Math.max(1, Math.min(fitting, 8 * this.kvs, KVS_MAX));
   }
 }
 

@@ -19,7 +19,7 @@ import type { StoreState } from "../state/store-state.ts";
 import type { Progress } from "../state/store-types.ts";
 import { CountScan } from "./count-scan.ts";
 import { KeyValueList } from "./key-value-list.ts";
-import { costOfBytes, KeyValueReader } from "./key-value-reader.ts";
+import { costOfBytes, FetchSize, KeyValueReader } from "./key-value-reader.ts";
 import { KVS_TAG } from "./responses.ts";
 import { SortedChanges } from "./sorted-changes.ts";
 
@@ -62,13 +62,14 @@ export class RangeScan {
     private readonly request: RangeRequest,
     readonly revision: number,
     tag = KVS_TAG,
+    fetchSize = new FetchSize(),
   ) {
     this.kvs = new KeyValueList(state.index.arena, tag);
     this.low = request.key;
     this.high = rangeHigh(request.key, request.rangeEnd);
     this.limit = request.limit > 0 ? request.limit : Number.POSITIVE_INFINITY;
     const keysOnly = request.keysOnly && request.sortTarget !== SortTarget.VALUE;
-    this.reader = new KeyValueReader(state, this.kvs, keysOnly, request.rangeEnd.length === 0);
+    this.reader = new KeyValueReader(state, this.kvs, keysOnly, request.rangeEnd.length === 0, fetchSize);
     const isFiltered = hasFilters(request);
     const isKeyOrder = request.sortTarget === SortTarget.KEY && request.sortOrder !== SortOrder.DESCEND;
     if (!request.countOnly && (isFiltered || !isKeyOrder)) {

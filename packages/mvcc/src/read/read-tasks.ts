@@ -3,8 +3,9 @@
 import { createRangeRequest, type RangeRequest, SortTarget } from "@etcd-ts/proto";
 import type { PinnedReader, StoreState } from "../state/store-state.ts";
 import type { Progress, RangeStreamTask, ReadTask, StoreError, TaskResult } from "../state/store-types.ts";
+import { FetchSize } from "./key-value-reader.ts";
 import { RangeScan } from "./range-scan.ts";
-import { rangeResponse, rangeStreamResponse } from "./responses.ts";
+import { KVS_TAG, rangeResponse, rangeStreamResponse } from "./responses.ts";
 
 const NO_HEADER = new Uint8Array(0);
 /** Number of keys in the first chunk of a stream. */
@@ -85,6 +86,7 @@ export class StreamTask implements RangeStreamTask, PinnedReader {
   private keysLeft: number;
   /** Number of keys in the whole range. Known with the first chunk. */
   private total = -1;
+  private readonly fetchSize = new FetchSize();
 
   constructor(
     private readonly state: StoreState,
@@ -148,7 +150,7 @@ export class StreamTask implements RangeStreamTask, PinnedReader {
       key: this.low,
       limit: Number.isFinite(keys) ? keys : 0,
     });
-    return new RangeScan(this.state, request, this.revision);
+    return new RangeScan(this.state, request, this.revision, KVS_TAG, this.fetchSize);
   }
 
   private endChunk(chunk: RangeScan): void {

@@ -95,7 +95,8 @@ export class SortedChanges {
     if (this.target !== SortTarget.VALUE) return "done";
     const bytesBefore = this.kvBytes;
     const missing = this.missing.filter((at) => !this.loadKv(at));
-    if (missing.length < this.missing.length) this.fetchSize.onFetched(this.kvBytes - bytesBefore);
+    const fetched = this.missing.length - missing.length;
+    if (fetched > 0) this.fetchSize.onFetched(fetched, this.kvBytes - bytesBefore);
     this.missing = missing;
     let left = budget;
     while (this.kvs.length < this.kept && left > 0 && missing.length < this.fetchSize.kvs) {
@@ -171,7 +172,8 @@ export class SortedChanges {
     }
     const kv = storedKv(this.state, main, sub);
     if (kv === MISS) return false;
-    this.setKv(item, kv);
+    // The view would keep the pages of a whole fetch in memory.
+    this.setKv(item, Buffer.from(kv));
     return true;
   }
 

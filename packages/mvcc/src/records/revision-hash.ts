@@ -9,6 +9,7 @@
  */
 
 import { crc32cUpdate, utf8Bytes } from "@etcd-ts/base";
+import type { DigestCursor } from "@etcd-ts/storage";
 import { writeRevisionKey } from "./key-value.ts";
 
 const BUCKET_NAME = utf8Bytes("key");
@@ -17,11 +18,7 @@ const scratch = new Uint8Array(18);
 export class RevisionHash {
   private crc = crc32cUpdate(0, BUCKET_NAME);
 
-  /** `keepsNothing`: a compaction at the hashed revision would keep no record. */
-  constructor(
-    private readonly compactRevision: number,
-    private readonly keepsNothing: boolean,
-  ) {}
+  constructor(private readonly compactRevision: number) {}
 
   get value(): number {
     return this.crc;
@@ -29,7 +26,7 @@ export class RevisionHash {
 
   /** Whether {@link add} needs to know if the record is kept. */
   needsKeepCheck(main: number): boolean {
-    return main <= this.compactRevision && !this.keepsNothing;
+    return main <= this.compactRevision;
   }
 
   add(
@@ -46,5 +43,10 @@ export class RevisionHash {
     const keyLength = writeRevisionKey(scratch, main, sub, tombstone);
     this.crc = crc32cUpdate(this.crc, scratch, 0, keyLength);
     this.crc = crc32cUpdate(this.crc, bytes, start, end);
+  }
+
+  /** Adds the next of the records that were removed. */
+  addDigest(digests: DigestCursor): void {
+    this.crc = digests.appendTo(this.crc);
   }
 }

@@ -48,6 +48,7 @@ export class IndexRestore {
     const { index } = this;
     this.count++;
     if (!this.check.next(index.generationsFrom, main, sub, tombstone, bytes, start, end)) {
+      if (index.raisedRevision !== 0) index.obsoleteRaises.push(index.raisedRevision);
       index.raisedRevision = main;
       return true;
     }
@@ -105,7 +106,7 @@ export class IndexRestore {
     const { index } = this;
     const { slots, hash, records } = index;
     const known = hash.find(key);
-    if (known >= 0 && (slots.flags(known) & LIVE) === 0) return;
+    const wasDead = known >= 0 && (slots.flags(known) & LIVE) === 0;
     const slot = known >= 0 ? known : slots.allocate();
     if (known >= 0) index.addTombstone(slot, key, main, sub);
     else {
@@ -113,7 +114,7 @@ export class IndexRestore {
       records.setKey(slot, key, 0n);
       hash.insert(key, slot);
     }
-    if (!this.isNew) index.place(slot, key, false, known >= 0);
+    if (!this.isNew && !wasDead) index.place(slot, key, false, known >= 0);
   }
 
   /** Must be called after the last record. Sorts the keys of a new index, which has no tree yet. */

@@ -52,8 +52,9 @@ export class ResponseHeaders {
   }
 
   encode(revision: number): Uint8Array {
-    const size = this.size(revision);
-    return this.bytes.slice(0, size);
+    const header = new Uint8Array(this.size(revision));
+    this.writeTo(header, 0, revision);
+    return header;
   }
 
   private refresh(revision: number): void {

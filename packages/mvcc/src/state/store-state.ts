@@ -29,6 +29,8 @@ export class StoreState {
    */
   finishedMark = -1;
   scheduledMark = 0;
+  /** While this is above 0, no removal runs. */
+  removalDelays = 0;
   /** A write task has run its first slice but not its last. */
   isWriting = false;
   /** The number of live keys when that write began. */

@@ -165,6 +165,11 @@ export interface StoreOptions {
   readonly hashSeed?: number;
   /** Number of entries in an index node. Small in tests. */
   readonly nodeEntriesMax?: number;
+  /**
+   * While the database uses at most this much, a compaction completes its hash at once. Default:
+   * 32 MiB.
+   */
+  readonly hashedAtOnceBytesMax?: number;
   readonly leases: LeaseAttachments;
 }
 
@@ -259,8 +264,15 @@ export interface KeyValueStore {
   /** Number of removals scheduled since the start. */
   readonly compactionsScheduled: number;
 
-  /** The hashes of the last ten uninterrupted compactions since the start, oldest first. */
+  /** The revision of the removal that is due or running. */
+  readonly nextRemoval: number | undefined;
+  /** No removal runs until the returned function is called. */
+  delayRemovals(): () => void;
+
+  /** The last ten hashes of compactions that were completed since the start, oldest first. */
   readonly compactionHashes: readonly CompactionHash[];
+  /** The last compaction, if {@link hashKv} at its revision would still complete its hash. */
+  readonly unhashedCompaction: number | undefined;
 
   /** Visits every stored record up to the current revision. */
   scanSpace(visit: VisitSpace): SpaceTask;
@@ -275,7 +287,7 @@ export interface KeyValueStore {
    */
   keyValueAt(key: Uint8Array, revision: number, view: BackendView): Uint8Array | undefined | "miss";
 
-  /** The index, for a checkpoint. Undefined while a write is open or a removal is due. */
+  /** The index, for a checkpoint. Undefined while a write is open or a removal runs. */
   readonly quiescentIndex: QuiescentIndex | undefined;
   /**
    * Returns a function that takes all database records in order, and brings values back into
@@ -309,6 +321,9 @@ export interface FinishedCompaction {
   readonly revision: number;
   /** Number of records removed. */
   readonly removed: number;
+  /** False if it was interrupted, or requested before the previous one had finished. */
+  readonly isHashed: boolean;
+  /** Undefined unless it was completed at once. */
   readonly hash: CompactionHash | undefined;
 }
 

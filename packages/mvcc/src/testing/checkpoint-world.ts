@@ -17,7 +17,7 @@ import { IndexImage } from "../checkpoint/index-image.ts";
 import type { KeyIndex } from "../index/key-index.ts";
 import { MvccStore } from "../mvcc-store.ts";
 import type { CompactionMarks, ReadyIndex } from "../restore/restoration.ts";
-import type { LeaseAttachments, Task } from "../state/store-types.ts";
+import type { LeaseAttachments, StoreOptions, Task } from "../state/store-types.ts";
 
 export const DATABASE = "/member/snap/db";
 export const CHECKPOINT = "/member/index-checkpoint";
@@ -48,7 +48,11 @@ export class World {
   private entry: number;
 
   /** `ready`: an index to start with, in place of the database's records. */
-  constructor(disk: FaultyDisk, ready?: ReadyIndex) {
+  constructor(
+    disk: FaultyDisk,
+    ready?: ReadyIndex,
+    options: Pick<StoreOptions, "hashedAtOnceBytesMax"> = {},
+  ) {
     this.disk = disk;
     disk.makeDirectory("/member/snap");
     this.storage = InlineStorage.open(disk, DATABASE, { sync: true })!;
@@ -56,6 +60,7 @@ export class World {
     this.entry = this.backend.consistentIndex;
     this.store = new MvccStore(this.backend, {
       ...IDENTITY,
+      ...options,
       leases: this.leases,
       nodeEntriesMax: INDEX_OPTIONS.nodeEntriesMax,
       hashSeed: INDEX_OPTIONS.hashSeed,
@@ -100,8 +105,19 @@ export class World {
   compact(revision: number): void {
     this.apply(() => assert.equal(this.store.compact(revision), undefined));
     this.commit();
+    this.finishRemovals();
+  }
+
+  finishRemovals(): void {
     while (this.store.compaction !== undefined) this.apply(() => this.run(this.store.compaction as Task));
     this.commit();
+  }
+
+  /** Runs one slice of the removal that is due. */
+  continueRemoval(records: number): void {
+    this.apply(() => this.store.compaction?.run(records));
+    const fetch = this.backend.takeMisses();
+    if (fetch !== undefined) this.backend.onPages(fetch.id, this.storage.read(fetch));
   }
 
   apply(work: () => void): void {

@@ -3,13 +3,17 @@ import { test } from "node:test";
 import type { Backend, PinnedRoot, SnapshotChunk } from "@etcd-ts/storage";
 import { type SnapshotJob, type StorageCommand, StorageJobs } from "./storage-jobs.ts";
 
-/** A database of 40,960 bytes. The test decides when the next commit happens. */
+/** A snapshot of this database has 40,960 bytes. The test decides when the next commit happens. */
 class Fixture {
   nowMs = 0;
   pins = 0;
   readonly committedRevision = 1;
   readonly commands: StorageCommand[] = [];
-  readonly backend = { size: 40_960, pinCommitted: () => this.pin() } as unknown as Backend;
+  readonly backend = {
+    size: 40_960,
+    sizeInUse: 2 ** 30,
+    pinCommitted: () => this.pin(),
+  } as unknown as Backend;
   private waiting: (() => void)[] = [];
   private readonly compacting: (() => void)[] = [];
   readonly jobs = new StorageJobs(this);
@@ -183,4 +187,17 @@ test("a snapshot that takes long is logged repeatedly until it ends", () => {
   consumer.job!.end();
   fixture.jobs.onTick(200_000);
   assert.equal(fixture.slow.length, 2);
+});
+
+test("concurrent requests for the hash of one compaction share one scan", () => {
+  const fixture = new Fixture();
+  const plain = { revision: 9, compactRevision: -1, superseded: new Float64Array(0), raisedRevision: 0 };
+  const removed = { chunks: [], count: 0 };
+  const hashes: number[] = [];
+  for (const records of [{ ...plain, removed }, plain, { ...plain, removed }, plain])
+    assert.ok(fixture.jobs.maybeHashRecords(records, (hash) => hashes.push(hash)));
+  fixture.commit();
+  for (const command of fixture.takeCommands())
+    if (command.kind === "hash") fixture.jobs.onHash(command.job, command.job);
+  assert.deepEqual([hashes, fixture.pins], [[1, 1, 2, 3], 0]);
 });

@@ -77,6 +77,13 @@ interface Hashing {
   pinned: PinnedRoot | undefined;
 }
 
+interface RecordHashing {
+  readonly records: RecordHashOptions;
+  readonly callers: OnHashed[];
+  /** Undefined until everything is committed. */
+  pinned: PinnedRoot | undefined;
+}
+
 /** The parts of the member that the jobs need. */
 export interface StorageJobsContext {
   readonly backend: Backend;
@@ -97,7 +104,7 @@ export class StorageJobs {
   private hashing: Hashing | undefined;
   /** Callers that wait for the next hash. */
   private hashesNext: OnDatabaseHashed[] = [];
-  private readonly recordHashes = new Map<number, OnHashed>();
+  private readonly recordHashes = new Map<number, RecordHashing>();
   private readonly snapshots = new Map<number, Snapshot>();
   private defragmentation: { readonly job: number; readonly onEnd: readonly OnDefragmented[] } | undefined;
   /** Callers that wait for the next run. */
@@ -134,18 +141,21 @@ export class StorageJobs {
   /** Computes HashKV from the file. Returns false if the caller has to do it. */
   maybeHashRecords(records: RecordHashOptions, onHash: OnHashed): boolean {
     const { context, recordHashes } = this;
+    // Callers repeat a request for a compaction's hash if it outlasts their timeout.
+    const same =
+      records.removed && [...recordHashes.values()].find((it) => it.records.removed === records.removed);
+    if (same !== undefined) {
+      same.callers.push(onHash);
+      return true;
+    }
     if (context.backend.sizeInUse < THREAD_HASH_BYTES_MIN || recordHashes.size >= THREAD_HASHES_MAX)
       return false;
     const job = ++this.lastJob;
-    let pinned: PinnedRoot;
-    recordHashes.set(job, (hash) => {
-      recordHashes.delete(job);
-      pinned.release();
-      onHash(hash);
-    });
+    const hashing: RecordHashing = { records, callers: [onHash], pinned: undefined };
+    recordHashes.set(job, hashing);
     context.whenAllIsCommitted(() => {
-      pinned = context.backend.pinCommitted();
-      context.commands.push({ kind: "hash", job, root: plainRoot(pinned), records });
+      hashing.pinned = context.backend.pinCommitted();
+      context.commands.push({ kind: "hash", job, root: plainRoot(hashing.pinned), records });
     });
     return true;
   }
@@ -180,8 +190,13 @@ export class StorageJobs {
   }
 
   onHash(job: number, hash: number): void {
-    const onRecords = this.recordHashes.get(job);
-    if (onRecords !== undefined) return onRecords(hash);
+    const ofRecords = this.recordHashes.get(job);
+    if (ofRecords !== undefined) {
+      this.recordHashes.delete(job);
+      ofRecords.pinned?.release();
+      for (const onHash of ofRecords.callers) onHash(hash);
+      return;
+    }
     const done = this.hashing;
     assert(done?.job === job, "a hash that was not requested");
     done.pinned?.release();

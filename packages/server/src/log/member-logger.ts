@@ -5,7 +5,7 @@
 
 import { formatMilliseconds, HERE, humanBytes, type LogFields, type Logger } from "@etcd-ts/base";
 import type { Call } from "@etcd-ts/grpc";
-import type { CompactionHash } from "@etcd-ts/mvcc";
+import type { FinishedCompaction } from "@etcd-ts/mvcc";
 import type { Logger as RaftLogger } from "@etcd-ts/raft";
 import type { WalPosition } from "@etcd-ts/storage";
 import type { MemberRecord } from "../membership/member-record.ts";
@@ -194,10 +194,8 @@ export class MemberLogger {
   }
 
   compacted(
-    revision: number,
+    { revision, removed, isHashed, hash }: FinishedCompaction,
     tookMs: number,
-    removed: number,
-    hash: CompactionHash | undefined,
     sizes: DatabaseSizes,
   ): void {
     this.logger.info(HERE, "finished scheduled compaction", {
@@ -207,11 +205,12 @@ export class MemberLogger {
       hash: hash?.hash,
       ...sizeFields(sizes),
     });
-    if (hash === undefined)
+    if (!isHashed)
       return this.logger.info(
         HERE,
         "previous compaction was interrupted, skip storing compaction hash value",
       );
+    if (hash === undefined) return;
     this.logger.info(HERE, "storing new hash", {
       hash: hash.hash,
       revision: hash.revision,

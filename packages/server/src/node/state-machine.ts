@@ -12,7 +12,7 @@
  */
 
 import { assert, switchActivity, utf8Bytes } from "@etcd-ts/base";
-import { Checkpoints, type KeyValueStore } from "@etcd-ts/mvcc";
+import { Checkpoints, type KeyValueStore, type UsedCheckpoint } from "@etcd-ts/mvcc";
 import type { ConfChange, ConfState, Entry } from "@etcd-ts/proto";
 import {
   type Backend,
@@ -67,11 +67,8 @@ export interface RestoredState {
   readonly logins: Logins;
   readonly membership: Membership;
   readonly storageVersion: string;
-  /**
-   * How many records the database had beyond the index checkpoint. Undefined if there was no
-   * checkpoint, so that all records were read.
-   */
-  readonly recordsBehindCheckpoint: number | undefined;
+  /** Undefined if there was no index checkpoint, so that all records were read. */
+  readonly checkpoint: UsedCheckpoint | undefined;
 }
 
 /** The point in the log from which a state machine continues. */
@@ -166,10 +163,9 @@ export class StateMachine implements ApplierContext {
       this.persistence,
       this.metrics,
       options.compactionPace ?? DEFAULT_COMPACTION_PACE,
-      ({ revision, removed, hash }, tookMs) =>
-        this.memberLogger.compacted(revision, tookMs, removed, hash, this.databaseSizes()),
+      (done, tookMs) => this.memberLogger.compacted(done, tookMs, this.databaseSizes()),
     );
-    this.checkpoints = this.indexCheckpoints(options, restored.recordsBehindCheckpoint);
+    this.checkpoints = this.indexCheckpoints(options, restored.checkpoint);
     this.store.raftTerm = this.backend.consistentTerm;
     this.committed = contentsOf(this);
     this.committing = this.committed;
@@ -177,7 +173,7 @@ export class StateMachine implements ApplierContext {
     this.layout.follow(this.membership.version, this.backend.consistentIndex);
   }
 
-  private indexCheckpoints(options: MemberOptions, recordsBehind: number | undefined): Checkpoints {
+  private indexCheckpoints(options: MemberOptions, used: UsedCheckpoint | undefined): Checkpoints {
     const { context } = this;
     const checkpoints = new Checkpoints({
       clusterId: options.clusterId,
@@ -189,7 +185,7 @@ export class StateMachine implements ApplierContext {
       clockMs: () => this.metrics.clock.nowMs(),
       whenCommitted: (index, then) => this.persistence.whenCommitted(index, then),
     });
-    if (recordsBehind !== undefined) checkpoints.startedFrom(recordsBehind);
+    if (used !== undefined) checkpoints.startedFrom(used);
     return checkpoints;
   }
 
@@ -321,8 +317,9 @@ export class StateMachine implements ApplierContext {
     const { compactions, checkpoints, nowMs } = this;
     if (compactions.isIdle && !checkpoints.hasWork(nowMs)) return;
     const outer = switchActivity(MAINTENANCE);
-    compactions.run(nowMs);
+    // A checkpoint that a removal needs must begin before it.
     checkpoints.run(nowMs);
+    compactions.run(nowMs);
     switchActivity(outer);
   }
 

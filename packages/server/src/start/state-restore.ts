@@ -137,7 +137,10 @@ export class StateRestore {
       logins,
       membership,
       storageVersion: storageVersionOf(this.opened),
-      recordsBehindCheckpoint: ready !== undefined && "added" in ready ? ready.added : undefined,
+      checkpoint:
+        ready !== undefined && "added" in ready
+          ? { revision: ready.revision, added: ready.added }
+          : undefined,
     };
     this.opened.small.length = 0;
     return restored;

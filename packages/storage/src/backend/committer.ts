@@ -13,6 +13,7 @@ import {
   DatabaseError,
   FOUND,
   mustHaveOrderedKeys,
+  readNode,
   rootBucket,
   TreeCursor,
 } from "../bbolt/index.ts";
@@ -355,7 +356,7 @@ const NODES_MAX = 64;
 function writtenBranches(file: NodeFile, commit: Commit): PageNode[] {
   const written = new Set(commit.writtenPages);
   const nodes: PageNode[] = [];
-  const read = (page: number): Uint8Array => file.readNodes([page], commit)[0]!.bytes;
+  const read = (page: number): Uint8Array => readNode(file.file, page, file.pageBytes, commit);
   const cursor = new TreeCursor({
     node: (page) => {
       const bytes = read(page);

@@ -11,6 +11,7 @@ import { crc32cUpdate, EMPTY_BYTES, equalBytes, utf8Bytes } from "@etcd-ts/base"
 import type { Tree } from "../bbolt/index.ts";
 import type { DiskFile } from "../disk/disk.ts";
 import { NodeFile } from "./node-file.ts";
+import { DigestCursor, type RecordDigests } from "./record-digests.ts";
 import { recordMain, recordMinor } from "./record-key.ts";
 import { TreeWalk } from "./tree-walk.ts";
 
@@ -88,6 +89,8 @@ export interface RecordHashOptions {
   readonly superseded: Float64Array;
   /** At or below the compacted revision, a record without a value counts only at this revision. */
   readonly raisedRevision: number;
+  /** Records that the file no longer has, and that are hashed all the same. */
+  readonly removed?: RecordDigests;
 }
 
 /** A revision as one number, in the same order. NaN if it does not fit. */
@@ -95,11 +98,16 @@ export function packRevision(main: number, sub: number): number {
   return main < 2 ** 37 && sub < 2 ** 16 ? main * 2 ** 16 + sub : Number.NaN;
 }
 
+/** A slice takes in this many digests, in a few milliseconds. */
+const SLICE_DIGESTS = 10_000;
+
 export class RecordHash implements HashJob {
   hash: number;
   private readonly walk: TreeWalk;
   private readonly options: RecordHashOptions;
-  private readonly exists: boolean;
+  private readonly removed: DigestCursor;
+  /** The walk is at a record that is not hashed yet. */
+  private hasRecord: boolean;
   /** The position in `superseded` that the walk has reached. */
   private next = 0;
   /**
@@ -115,7 +123,8 @@ export class RecordHash implements HashJob {
     this.options = options;
     options.superseded.sort();
     this.walk = new TreeWalk(file, root);
-    this.exists = this.walk.enter(name);
+    this.removed = new DigestCursor(options.removed ?? { chunks: [], count: 0 });
+    this.hasRecord = this.walk.enter(name) && this.walk.step();
     this.hash = crc32cUpdate(0, name);
   }
 
@@ -126,26 +135,33 @@ export class RecordHash implements HashJob {
   }
 
   private walkWindow(): boolean {
-    const { windowsRead } = this.walk;
-    if (!this.exists) return true;
-    while (this.walk.windowsRead === windowsRead) {
-      const hasRecord = this.walk.step();
-      if (!hasRecord) return true;
-      const { node, keyStart, keyEnd, valueEnd } = this.walk.cursor;
-      const main = recordMain(node, keyStart);
-      if (main > this.options.revision) return true;
-      if (!this.counts(main, recordMinor(node, keyStart, keyEnd - keyStart), valueEnd === keyEnd)) {
+    const { windowsRead, cursor } = this.walk;
+    for (let digests = 0; this.walk.windowsRead === windowsRead && digests < SLICE_DIGESTS; ) {
+      const { node, keyStart, keyEnd } = cursor;
+      const main = this.hasRecord ? recordMain(node, keyStart) : Number.POSITIVE_INFINITY;
+      const minor = this.hasRecord ? recordMinor(node, keyStart, keyEnd - keyStart) : 0;
+      if (this.removed.isBefore(main, minor)) {
         this.flush();
-        continue;
+        this.hash = this.removed.appendTo(this.hash);
+        digests++;
+      } else if (main > this.options.revision) return true;
+      else {
+        this.addRecord(main, minor);
+        this.hasRecord = this.walk.step();
       }
-      if (node !== this.node || keyStart !== this.end) {
-        this.flush();
-        this.node = node;
-        this.start = keyStart;
-      }
-      this.end = valueEnd;
     }
     return false;
+  }
+
+  private addRecord(main: number, minor: number): void {
+    const { node, keyStart, keyEnd, valueEnd } = this.walk.cursor;
+    if (!this.counts(main, minor, valueEnd === keyEnd)) return this.flush();
+    if (node !== this.node || keyStart !== this.end) {
+      this.flush();
+      this.node = node;
+      this.start = keyStart;
+    }
+    this.end = valueEnd;
   }
 
   private flush(): void {

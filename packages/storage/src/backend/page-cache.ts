@@ -7,6 +7,11 @@
  * were read in epoch `protectedFrom` or later are never evicted, even beyond the limit. So a read
  * that waits for a fetch finds its other pages again, and each repetition gets further
  * (`page-fetches.ts` moves both numbers).
+ *
+ * The leaves of one fetch share a buffer. A list reads gigabytes of them, each once, and must
+ * neither pay for a copy nor evict the branches. So only the last few buffers are kept. When one is
+ * given up, its leaves get memory of their own if they were read again, if they came with few
+ * others, or if the cache is half empty.
  */
 
 import { assert } from "@etcd-ts/base";
@@ -14,6 +19,16 @@ import type { PageSource } from "../bbolt/index.ts";
 
 /** Approximate memory of a node in addition to its bytes. */
 const NODE_BYTES = 160;
+
+const SHARED_BYTES_MAX = 8 * 1024 * 1024;
+/** A larger buffer comes from a list or a scan. */
+const BULK_BYTES = 256 * 1024;
+
+interface SharedBuffer {
+  readonly pages: number[];
+  /** The epoch in which its nodes were inserted. */
+  readonly epoch: number;
+}
 
 export class PageCache implements PageSource {
   bytes = 0;
@@ -31,6 +46,9 @@ export class PageCache implements PageSource {
   private readonly referenced: boolean[] = [];
   private readonly free: number[] = [];
   private hand = 0;
+  /** The oldest comes first. */
+  private readonly shared = new Map<ArrayBufferLike, SharedBuffer>();
+  private sharedBytes = 0;
 
   constructor(private readonly bytesMax: number) {}
 
@@ -59,6 +77,7 @@ export class PageCache implements PageSource {
     this.epochs[slot] = this.epoch;
     this.referenced[slot] = true;
     this.bytes += node.length + NODE_BYTES;
+    if (node.length < node.buffer.byteLength) this.addShared(page, node.buffer);
   }
 
   drop(page: number): void {
@@ -72,6 +91,11 @@ export class PageCache implements PageSource {
 
   /** Evicts until the limit is kept or all remaining nodes are protected. */
   trim(): void {
+    for (const [buffer, nodes] of this.shared) {
+      const isKept = this.sharedBytes <= Math.min(this.bytesMax / 4, SHARED_BYTES_MAX);
+      if (isKept || nodes.epoch >= this.protectedFrom) break;
+      this.dropShared(buffer, nodes);
+    }
     for (let steps = 2 * this.pages.length; this.bytes > this.bytesMax && steps > 0; steps--) {
       this.hand = this.hand + 1 < this.pages.length ? this.hand + 1 : 0;
       this.passOver(this.hand);
@@ -86,6 +110,25 @@ export class PageCache implements PageSource {
     }
     assert(bytes === this.bytes, "cache bytes miscounted");
     assert(this.slots.size + this.free.length === this.pages.length, "cache slots leaked");
+  }
+
+  private addShared(page: number, buffer: ArrayBufferLike): void {
+    const known = this.shared.get(buffer);
+    if (known !== undefined) return void known.pages.push(page);
+    this.shared.set(buffer, { pages: [page], epoch: this.epoch });
+    this.sharedBytes += buffer.byteLength;
+  }
+
+  private dropShared(buffer: ArrayBufferLike, { pages, epoch }: SharedBuffer): void {
+    this.shared.delete(buffer);
+    this.sharedBytes -= buffer.byteLength;
+    const isWorthCopying = buffer.byteLength <= BULK_BYTES || this.bytes <= this.bytesMax / 2;
+    for (const page of pages) {
+      const slot = this.slots.get(page);
+      if (slot === undefined || this.nodes[slot]!.buffer !== buffer) continue;
+      if (isWorthCopying || this.epochs[slot]! > epoch) this.nodes[slot] = this.nodes[slot]!.slice();
+      else this.dropSlot(slot);
+    }
   }
 
   private passOver(slot: number): void {

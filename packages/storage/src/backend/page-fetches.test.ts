@@ -45,6 +45,26 @@ test("the page cache counts all pages of a multi-page node", () => {
   assert.equal(cache.bytes, 0);
 });
 
+test("a long list evicts no other page, and its buffers are not kept alive by the pages that stay", () => {
+  const { cache } = setUp(2000);
+  for (const { id, bytes } of nodes(Array.from({ length: 1200 }, (_, i) => i))) cache.insert(id, bytes);
+  const fetchAt = (first: number, count: number) => {
+    const buffer = new Uint8Array(count * NODE);
+    for (let i = 0; i < count; i++) cache.insert(first + i, buffer.subarray(i * NODE, (i + 1) * NODE));
+    cache.epoch++;
+    cache.trim();
+    cache.invariants();
+  };
+  const [pointRead, readAgain, readOnce] = [5000, 10_000, 10_001];
+  fetchAt(pointRead, 2);
+  fetchAt(readAgain, 100);
+  cache.node(readAgain);
+  for (let first = 20_000; first < 30_000; first += 100) fetchAt(first, 100);
+  for (let page = 0; page < 1200; page++) assert.ok(cache.has(page), `page ${page}`);
+  for (const page of [pointRead, readAgain]) assert.equal(cache.node(page)?.buffer.byteLength, NODE);
+  assert.ok(!cache.has(readOnce));
+});
+
 test("a fetch reads for every transaction that missed, from the first miss until it is completed", () => {
   const { readers, fetches } = setUp(10);
   readers.add(9);

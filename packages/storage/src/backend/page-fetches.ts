@@ -15,6 +15,9 @@ import type { PageCache } from "./page-cache.ts";
 
 /** The most pages in one fetch. A step that misses more requests the rest when it is repeated. */
 const FETCH_PAGES_MAX = 4096;
+/** A scan requests about this much together, so that it is faster than the writes that it follows. */
+const AHEAD_BYTES = 2 * 1024 * 1024;
+const [NODES_AHEAD_MIN, NODES_AHEAD_MAX] = [32, 256];
 
 interface Fetch {
   readonly transactions: readonly number[];
@@ -23,6 +26,8 @@ interface Fetch {
 }
 
 export class PageFetches {
+  /** How many nodes a scan should request, judging by the size of the last ones. */
+  nodesAhead = NODES_AHEAD_MIN;
   private readonly missing = new Set<number>();
   private readonly missingTransactions = new Set<number>();
   private readonly inFlight = new Map<number, Fetch>();
@@ -76,11 +81,15 @@ export class PageFetches {
     this.inFlight.delete(id);
     for (const transaction of fetch.transactions) this.readers.remove(transaction);
     if (fetch.epoch < this.repeatedEpoch) this.repeatedEpoch = fetch.epoch;
+    let bytes = 0;
     for (const node of nodes) {
+      bytes += node.bytes.length;
       assert(fetch.pages.has(node.id), "a fetch is completed with another page");
       this.pagesInFlight.delete(node.id);
       this.cache.insert(node.id, node.bytes);
     }
+    const fitting = Math.floor((AHEAD_BYTES * nodes.length) / bytes);
+    this.nodesAhead = Math.max(NODES_AHEAD_MIN, Math.min(fitting, NODES_AHEAD_MAX));
     this.protect();
   }
 

@@ -169,7 +169,7 @@ export class ReaderWork {
 
   private fetch(fetch: PageFetch): void {
     const nodes = this.file(fetch.file).readPacked(fetch.pages, fetch);
-    this.reply({ kind: "pages", fetch: fetch.id, nodes }, [nodes.bytes.buffer]);
+    this.reply({ kind: "pages", fetch: fetch.id, nodes }, nodes.buffers);
   }
 
   private startLoad(root: CommittedRoot): void {

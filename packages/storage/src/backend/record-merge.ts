@@ -26,9 +26,6 @@ import {
 } from "./record-key.ts";
 import { DELETED, type RecordRun } from "./record-run.ts";
 
-/** How many pages are requested together when a page is missing. */
-const PREFETCH_PAGES = 32;
-
 /** A run of the overlay, and the position in it. */
 interface RunHead {
   readonly run: RecordRun;
@@ -176,7 +173,8 @@ export class RecordMerge {
     if (this.bucket === null) return false;
     const ahead: number[] = [];
     const hi = this.hi.main === Infinity ? undefined : keyOf(this.hi.main, this.hi.minor);
-    this.cursor.collectMissing(this.bucket, keyOf(this.main, this.minor), hi, PREFETCH_PAGES, ahead);
+    const { nodesAhead } = this.tree.pages.fetches;
+    this.cursor.collectMissing(this.bucket, keyOf(this.main, this.minor), hi, nodesAhead, ahead);
     this.tree.notePages(ahead);
     return false;
   }

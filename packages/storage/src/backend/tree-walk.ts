@@ -55,8 +55,11 @@ class Window implements PageSource {
   read(needed: number, ahead: readonly number[], inUse: Uint8Array): void {
     const pages = ahead.includes(needed) ? ahead : [needed, ...ahead];
     const free = this.buffers[0].buffer === inUse.buffer ? 1 : 0;
-    const bytes = this.file.targetBytes(pages);
-    if (this.buffers[free].length < bytes) this.buffers[free] = new Uint8Array(Math.max(bytes, WINDOW_BYTES));
+    const allocate = (bytes: number) => {
+      if (this.buffers[free].length < bytes)
+        this.buffers[free] = new Uint8Array(Math.max(bytes, WINDOW_BYTES));
+      return this.buffers[free];
+    };
     this.leaves = new Map();
     if (this.branches.size > BRANCHES_MAX) this.branches.clear();
     let leavesBytes = 0;
@@ -67,7 +70,7 @@ class Window implements PageSource {
       } else this.branches.set(page, node.slice());
     };
     const isWorthMore = (page: number) => page === needed || leavesBytes < WINDOW_BYTES_MAX;
-    this.file.readInto(this.buffers[free], pages, this.tree, visit, isWorthMore);
+    this.file.readInto(allocate, pages, this.tree, visit, isWorthMore);
     if (leavesBytes > 0) this.leafBytes = leavesBytes / this.leaves.size;
   }
 }

@@ -3,8 +3,8 @@
  * database of the same size as in upstream etcd, on which quotas depend. A node is cut if it is
  * larger than a page and has more than four elements: at the first element beyond `fill` of a page,
  * with at least two elements on each side. There are two differences: the checksums count toward a
- * node's size, and a record of more than four pages gets its own node, so that its neighbours are
- * not written and read with it.
+ * node's size, and a large record gets its own node, so that its neighbours are not written and
+ * read with it. That applies above four pages, and above one page if it costs no space.
  */
 
 import { CHECKSUM_BYTES } from "./checksum.ts";
@@ -19,8 +19,7 @@ export type VisitNode = (lo: number, hi: number, nodeBytes: number) => void;
 
 /** Visits in order the nodes `[lo, hi)` that the list is cut into. The list must not be empty. */
 export function forEachNode(list: ElementList, pageBytes: number, fill: number, visit: VisitNode): void {
-  const large = LARGE_PAGES * pageBytes;
-  if (!list.leaf || list.nodeBytes <= large) {
+  if (!list.leaf || list.nodeBytes <= 2 * pageBytes) {
     splitRun(list, 0, list.count, list.nodeBytes, pageBytes, fill, visit);
     return;
   }
@@ -28,7 +27,7 @@ export function forEachNode(list: ElementList, pageBytes: number, fill: number, 
   let bytes = PAGE_HEADER_BYTES;
   for (let i = 0; i < list.count; i++) {
     const elementBytes = list.elementBytes(i);
-    if (elementBytes > large) {
+    if (elementBytes > LARGE_PAGES * pageBytes || isFreeToIsolate(list, i, pageBytes)) {
       if (start < i) splitRun(list, start, i, bytes, pageBytes, fill, visit);
       visit(i, i + 1, PAGE_HEADER_BYTES + elementBytes);
       start = i + 1;
@@ -36,6 +35,16 @@ export function forEachNode(list: ElementList, pageBytes: number, fill: number, 
     } else bytes += elementBytes;
   }
   if (start < list.count) splitRun(list, start, list.count, bytes, pageBytes, fill, visit);
+}
+
+/**
+ * Among large neighbours, bbolt would put two records into a node. If each fills more than half of
+ * its last page, two nodes take the same pages.
+ */
+function isFreeToIsolate(list: ElementList, index: number, pageBytes: number): boolean {
+  const isLarge = (i: number) => i < 0 || i === list.count || list.elementBytes(i) > pageBytes;
+  if (!isLarge(index) || !isLarge(index - 1) || !isLarge(index + 1)) return false;
+  return (PAGE_HEADER_BYTES + list.elementBytes(index) + CHECKSUM_BYTES - 1) % pageBytes >= pageBytes / 2;
 }
 
 function splitRun(

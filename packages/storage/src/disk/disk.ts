@@ -44,6 +44,8 @@ export interface DiskFile {
   readonly path: string;
   /** Returns the number of bytes read, which is below `length` only at the end of the file. */
   read(target: Uint8Array, offset: number, length: number, position: number): number;
+  /** Says that these bytes will be read soon. It does not wait, and never fails. */
+  willRead?(position: number, length: number): void;
   /** Writes all `length` bytes. */
   write(source: Uint8Array, offset: number, length: number, position: number): void;
   /** Sets the length. New bytes are zero. */

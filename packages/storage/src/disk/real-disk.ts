@@ -14,6 +14,7 @@
 
 import * as fs from "node:fs";
 import {
+  adviseWillNeed,
   closeSharedDescriptor,
   ensureDirectory,
   errorMessage,
@@ -133,6 +134,10 @@ export class RealFile implements DiskFile {
       throw diskError("read", this.path, error);
     }
     return done;
+  }
+
+  willRead(position: number, length: number): void {
+    adviseWillNeed(this.descriptor, position, length);
   }
 
   write(source: Uint8Array, offset: number, length: number, position: number): void {

@@ -18,6 +18,7 @@ function setUp(...peers: (Partial<typeof LOCAL> | undefined)[]) {
   const store = {
     ...LOCAL,
     keyCount: 1,
+    unhashedCompaction: undefined,
     compactionHashes: [20, 30].map((revision) => ({ ...LOCAL, revision })),
   };
   const member: CheckedMember = {

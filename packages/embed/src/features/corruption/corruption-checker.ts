@@ -22,12 +22,15 @@ export interface CheckedMember {
   readonly id: bigint;
   readonly requestTimeoutMs: number;
   /** A snapshot from the leader replaces the store, so it must not be kept across a wait. */
-  store(): Pick<KeyValueStore, "currentRevision" | "compactRevision" | "compactionHashes" | "keyCount">;
+  store(): Pick<
+    KeyValueStore,
+    "currentRevision" | "compactRevision" | "compactionHashes" | "unhashedCompaction" | "keyCount"
+  >;
   hasPeers(): boolean;
   /** Hashes the database file at the current revision, before the member has applied any entry. */
   hashDatabase(): Promise<HashOutcome>;
-  /** Hashes the running store at the revision that it has when this is called. */
-  hashStore(): Promise<HashOutcome>;
+  /** Hashes the running store. Default: at the revision that it has when this is called. */
+  hashStore(revision?: number): Promise<HashOutcome>;
   peerHashes(revision: number): Promise<readonly PeerHash[]>;
   /** Resolves when everything that was committed before the call is applied. */
   readBarrier(): Promise<void>;
@@ -172,6 +175,10 @@ export class CorruptionChecker {
   async checkCompactions(): Promise<void> {
     const { member, logger } = this;
     logger.info(HERE, "starting compact hash check", this.startFields());
+    const { unhashedCompaction } = member.store();
+    // The peers complete their hashes meanwhile, which can take longer than a request may.
+    if (unhashedCompaction !== undefined)
+      await Promise.all([member.hashStore(unhashedCompaction), member.peerHashes(unhashedCompaction)]);
     const pending = member
       .store()
       .compactionHashes.filter(({ revision }) => revision > this.verifiedRevision);

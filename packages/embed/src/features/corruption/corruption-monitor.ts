@@ -45,7 +45,7 @@ class CorruptionMonitor implements Feature {
         store: () => member.store,
         hasPeers: () => member.membership.list().some(({ id }) => id !== member.id),
         hashDatabase: () => this.hashDatabase(),
-        hashStore: () => this.hashStore(),
+        hashStore: (revision) => this.hashStore(revision),
         peerHashes: (revision) =>
           fetchPeerHashes(this.client, member, member.membership.list(), revision, log),
         readBarrier: async () => this.handleUnlessStopped().readBarrier(),
@@ -105,10 +105,10 @@ class CorruptionMonitor implements Feature {
     return { hash: hasher.value, hashRevision: currentRevision, currentRevision, compactRevision };
   }
 
-  private async hashStore(): Promise<HashOutcome> {
+  private async hashStore(revision: number | undefined): Promise<HashOutcome> {
     return this.handleUnlessStopped().request<HashOutcome>((member, resolve, fail) =>
       member.read(
-        new HashKvRead(member, member.store.currentRevision, {
+        new HashKvRead(member, revision ?? member.store.currentRevision, {
           isGone: () => false,
           onEnd: (end) => (end.error === undefined ? resolve(end.result) : fail(end.error)),
         }),
