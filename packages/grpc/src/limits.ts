@@ -37,6 +37,13 @@ export const TURN_INPUT_MS_MAX = 20;
 /** A connection collects this much output in a turn, since others wait while it is copied. */
 export const TURN_BYTES_MAX = 524_288;
 
+/**
+ * While turns are long, a connection whose peer keeps up may collect this much for each millisecond
+ * of a turn. Otherwise its watches would get slower the more is written.
+ */
+export const LONG_TURN_BYTES_PER_MS = 262_144;
+export const LONG_TURN_BYTES_MAX = 4 * 1_048_576;
+
 /** A turn spends this long on the output of all connections beyond 64 KiB each. */
 export const TURN_OUTPUT_MS = 3;
 

@@ -3,6 +3,8 @@
  * but not flow control: the caller makes sure that the frame may be sent.
  */
 
+import { SpareBuffers } from "@etcd-ts/base";
+import { LONG_TURN_BYTES_MAX } from "../limits.ts";
 import {
   type ErrorCode,
   Flag,
@@ -220,6 +222,8 @@ const SMALL_BYTES = 65_536;
  * A turn rarely writes more than this: it exceeds its limit by one frame or header block at most.
  */
 const LARGE_BYTES = 1_048_576;
+/** Long turns write more. */
+const HUGE_BYTES = LONG_TURN_BYTES_MAX + SMALL_BYTES;
 const SMALL_KEPT_MAX = 256;
 const LARGE_KEPT_MAX = 64;
 
@@ -227,21 +231,24 @@ const EMPTY = Buffer.alloc(0);
 const small: Buffer[] = [];
 /** Held weakly, so that a garbage collection after a burst frees them. */
 const large: WeakRef<Buffer>[] = [];
+const huge = new SpareBuffers<Buffer>(8 * HUGE_BYTES);
 
 export function recycle(buffer: Buffer): void {
   if (buffer.length === SMALL_BYTES && small.length < SMALL_KEPT_MAX) small.push(buffer);
   else if (buffer.length === LARGE_BYTES && large.length < LARGE_KEPT_MAX) large.push(new WeakRef(buffer));
+  else if (buffer.length === HUGE_BYTES) huge.give(buffer);
 }
 
 function bufferFor(count: number): Buffer {
   if (count <= SMALL_BYTES) return small.pop() ?? Buffer.allocUnsafeSlow(SMALL_BYTES);
   if (count <= LARGE_BYTES) return large.pop()?.deref() ?? Buffer.allocUnsafeSlow(LARGE_BYTES);
+  if (count <= HUGE_BYTES) return huge.take(HUGE_BYTES) ?? Buffer.allocUnsafeSlow(HUGE_BYTES);
   return Buffer.allocUnsafeSlow(count * 2);
 }
 
 /**
  * The output of a connection in one turn: one buffer, into which frames are encoded in place.
- * Buffers have two sizes and come from pools that all connections share. They return there once the
+ * Buffers have three sizes and come from pools that all connections share. They return there once the
  * socket has accepted them, so an idle connection holds none.
  */
 class OutputBuffer {

@@ -4,7 +4,7 @@
  * DATA that fits the windows and the turn is written at once (`claim`). Everything else is queued
  * at its stream, and streams that may send are served round-robin, one frame each. Three limits
  * hold DATA back: the window of the stream, that of the connection, and the output of a turn,
- * TURN_BYTES_MAX.
+ * `turnBytes`.
  * HEADERS, RST_STREAM and similar frames are small and never wait. A peer that causes many of them
  * without reading is not read any more (socket-link.ts).
  *
@@ -44,6 +44,8 @@ export class Outgoing {
   queuedBytes = 0;
   /** The socket has not accepted the whole last write. Output collects until it has. */
   socketBusy = false;
+  /** The limit on the output that collects for one write. */
+  turnBytes = TURN_BYTES_MAX;
   /** A turn's worth of output has already left in this turn. */
   private turnIsUsed = false;
   /** The initial window grew, so streams that waited for it may continue. */
@@ -68,7 +70,7 @@ export class Outgoing {
     if (bytes > this.window || bytes > this.streamWindow + stream.sendCredit || stream.queue !== undefined) {
       return false;
     }
-    if (this.writer.out.length + bytes > TURN_BYTES_MAX) {
+    if (this.writer.out.length + bytes > this.turnBytes) {
       const hasCapacity = this.ensureCapacity(bytes);
       if (!hasCapacity) return false;
     }
@@ -78,10 +80,10 @@ export class Outgoing {
   }
 
   private ensureCapacity(bytes: number): boolean {
-    if (bytes > TURN_BYTES_MAX || this.socketBusy) return false;
+    if (bytes > this.turnBytes || this.socketBusy) return false;
     this.turnIsUsed = true;
     this.writeEarly();
-    return this.writer.out.length + bytes <= TURN_BYTES_MAX;
+    return this.writer.out.length + bytes <= this.turnBytes;
   }
 
   /** Queues the parts without copying. The caller must not change them afterwards. */
@@ -138,7 +140,7 @@ export class Outgoing {
 
   /** New responses would be queued, so requests that can wait should wait. */
   get isFull(): boolean {
-    return this.turnIsUsed || (this.socketBusy && this.writer.out.length >= TURN_BYTES_MAX / 2);
+    return this.turnIsUsed || (this.socketBusy && this.writer.out.length >= this.turnBytes / 2);
   }
 
   endTurn(): void {
@@ -156,7 +158,7 @@ export class Outgoing {
    */
   get wantsTurn(): boolean {
     if (this.firstReady === undefined || this.window <= 0) return false;
-    return !this.socketBusy || this.writer.out.length < TURN_BYTES_MAX;
+    return !this.socketBusy || this.writer.out.length < this.turnBytes;
   }
 
   invariants(streams: Iterable<SendingStream>): void {
@@ -172,7 +174,7 @@ export class Outgoing {
   private pump(): void {
     for (let frames = 0; frames < TURN_WORK; frames++) {
       if (this.firstReady === undefined || this.window <= 0) return;
-      if (this.writer.out.length >= TURN_BYTES_MAX) return;
+      if (this.writer.out.length >= this.turnBytes) return;
       const stream = this.firstReady;
       this.firstReady = stream.nextReady;
       if (this.firstReady === undefined) this.lastReady = undefined;

@@ -11,7 +11,12 @@
 import type { Socket } from "node:net";
 import { type Activity, type ByteOwner, switchActivity, TIMER_MS_MAX, withActivity } from "@etcd-ts/base";
 import { type InputGate, takeChunksEarly } from "@etcd-ts/transport";
-import { UNREAD_OUTPUT_BYTES } from "../limits.ts";
+import {
+  LONG_TURN_BYTES_MAX,
+  LONG_TURN_BYTES_PER_MS,
+  TURN_BYTES_MAX,
+  UNREAD_OUTPUT_BYTES,
+} from "../limits.ts";
 import type { ConnectionHost, Http2Connection } from "./connection.ts";
 import type { WheelEntry } from "./deadline-wheel.ts";
 import { ErrorCode } from "./frame.ts";
@@ -23,6 +28,9 @@ import type { TurnMember, Turns } from "./turns.ts";
 const LINGER_MS = 1000;
 /** Output below this size is never deferred to a later turn. */
 const MUCH_OUTPUT_BYTES = 65_536;
+const TURNS_PER_WRITE_MAX = 4;
+/** Larger buffers must not be the reason why calls are shed. */
+const LONG_TURN_FREE_BYTES_MIN = 32 * LONG_TURN_BYTES_MAX;
 const NOTHING = Buffer.alloc(0);
 
 export interface KeepaliveOptions {
@@ -57,6 +65,7 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
   private takesAtOnce = true;
   /** The buffer of the write in flight. It returns to the pool once the socket has accepted it. */
   private inFlight: Buffer | undefined = undefined;
+  private largeWriteAtMs = Number.NEGATIVE_INFINITY;
   private readonly liveness: Keepalive | undefined;
   private timer: NodeJS.Timeout | undefined;
 
@@ -121,12 +130,15 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
   private endTurn(): void {
     const { connection, socket } = this;
     if (socket.destroyed) return;
+    const { outgoing } = connection;
+    if (outgoing.turnBytes > TURN_BYTES_MAX)
+      outgoing.turnBytes = Math.min(outgoing.turnBytes, this.turnBytesAt(this.turns.nowMs()));
     connection.endTurn();
     connection.dirty = false;
     this.writeEarly();
     this.stopReadingIfUnread();
     if (connection.ended || connection.drained) this.end();
-    else if (connection.outgoing.wantsTurn) this.onOutput();
+    else if (outgoing.wantsTurn) this.onOutput();
     connection.settle((this.inFlight?.length ?? 0) + socket.readableLength);
   }
 
@@ -210,7 +222,8 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
 
   private stopReadingIfUnread(): void {
     if (this.inFlight === undefined || this.unread || this.ending) return;
-    if (this.connection.outgoing.writer.out.length < UNREAD_OUTPUT_BYTES) return;
+    const { writer, turnBytes } = this.connection.outgoing;
+    if (writer.out.length < UNREAD_OUTPUT_BYTES + turnBytes - TURN_BYTES_MAX) return;
     this.unread = true;
     this.socket.pause();
   }
@@ -222,6 +235,12 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
     const { outgoing } = this.connection;
     const { length } = outgoing.writer.out;
     if (length === 0) return;
+    outgoing.turnBytes = TURN_BYTES_MAX;
+    if (length > MUCH_OUTPUT_BYTES) {
+      const nowMs = this.turns.nowMs();
+      outgoing.turnBytes = this.turnBytesAt(nowMs);
+      this.largeWriteAtMs = nowMs;
+    }
     const bytes = outgoing.writer.take();
     const chunk = length === bytes.length ? bytes : bytes.subarray(0, length);
     if (this.takesAtOnce) socket.write(chunk);
@@ -234,6 +253,18 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
     this.takesAtOnce = false;
     this.inFlight = bytes;
     outgoing.socketBusy = true;
+  }
+
+  /**
+   * A peer that takes more than a few turns to read a write is the limit itself, and gets no more
+   * than usual.
+   */
+  private turnBytesAt(nowMs: number): number {
+    const { lastMs } = this.turns;
+    const isReading = nowMs - this.largeWriteAtMs <= TURNS_PER_WRITE_MAX * lastMs;
+    const hasMemory = this.connection.options.budget.availableBytes >= LONG_TURN_FREE_BYTES_MIN;
+    const bytes = isReading && hasMemory ? Math.floor(lastMs) * LONG_TURN_BYTES_PER_MS : 0;
+    return Math.max(TURN_BYTES_MAX, Math.min(bytes, LONG_TURN_BYTES_MAX));
   }
 
   /** Also called for writes that were accepted at once. */

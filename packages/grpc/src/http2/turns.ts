@@ -26,6 +26,8 @@ export interface TurnMember {
 export class Turns {
   /** The number of the current turn. */
   number = 0;
+  /** How long the last turn took, with the work at its end. */
+  lastMs = 0;
   private touched: TurnMember[] = [];
   private readonly input = new TimeSlice(this, TURN_INPUT_MS);
   private readonly output = new TimeSlice(this, TURN_OUTPUT_MS);
@@ -123,11 +125,13 @@ export class Turns {
   private readonly endTurn = (): void => {
     this.endExpected = false;
     this.number++;
+    const startedAtMs = this.nowMs() - this.input.usedMs;
     this.input.renew();
     if (this.waiting.length > 0) {
       this.input.start();
       this.waiting.run();
     }
     this.onTurnEnd();
+    this.lastMs = this.nowMs() - startedAtMs;
   };
 }

@@ -189,6 +189,7 @@ export class Member implements RaftSink, StateContext {
       progressIntervalMs: options.watchProgressIntervalMs,
       maxRequestBytes: options.maxRequestBytes,
       histograms: this.metrics,
+      spareBytes: options.uncommittedBytesMax,
       wake: () => this.wake(),
     });
   }

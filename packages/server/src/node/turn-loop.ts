@@ -152,7 +152,7 @@ export class TurnLoop {
     const isForReplacedDatabase = snapshotInstall.onPages(fetch, nodes);
     if (!isForReplacedDatabase) state.onPages(fetch, nodes);
     // The pages are in the cache now, so the readers that missed them can try again.
-    watches.onPages();
+    watches.onPages(fetch);
     reads.onPages(fetch);
     this.pumpAndApply();
   }

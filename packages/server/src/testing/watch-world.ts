@@ -140,7 +140,7 @@ export class WatchWorld {
   turn(elapsedMs = 1): boolean {
     this.nowMs += elapsedMs;
     this.wakes = 0;
-    this.hub.onPages();
+    this.hub.onPages(0);
     this.wantsTurn = this.hub.onTurn(this.nowMs) || this.hub.waitsForPages;
     return this.wantsTurn;
   }

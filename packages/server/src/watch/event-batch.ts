@@ -27,6 +27,8 @@ export class EventBatch {
    * as a response may contain, or all events together are large.
    */
   isFull = false;
+  /** The first revision that was added since the batch was empty. Infinity: none. */
+  revision = Number.POSITIVE_INFINITY;
   /** Sets with events. Their watchers may have left since. */
   private watcherSets: WatcherSet[] = [];
   private overflow: WatchEvent[] = [];
@@ -34,11 +36,13 @@ export class EventBatch {
   /** How far the list of the last set is prepared. */
   private packing: { readonly packer: EventPacker; position: number } | "done" | undefined;
   private readonly unpackedEventsMax: number;
-  private readonly bytesMax: number;
+  private bytesMax: number;
+  private readonly grownBytesMax: number;
   private readonly revisionsMax: number;
 
   constructor(limits: WatchLimits, isForSlow: boolean) {
     this.bytesMax = isForSlow ? limits.slowBatchBytesMax : limits.batchBytesMax;
+    this.grownBytesMax = limits.batchBytesMax;
     this.unpackedEventsMax = limits.unpackedEventsMax;
     this.revisionsMax = limits.responseRevisionsMax;
   }
@@ -50,6 +54,7 @@ export class EventBatch {
   /** The sets share the event, and each takes a place in its list. */
   add(watcherSets: readonly WatcherSet[], event: WatchEvent): void {
     for (const watcherSet of watcherSets) this.addTo(watcherSet, event);
+    this.revision = Math.min(this.revision, event.revision);
     this.bytes += event.plain.length + watcherSets.length * PLACE_BYTES;
     if (this.bytes > this.bytesMax) this.isFull = true;
   }
@@ -114,14 +119,9 @@ export class EventBatch {
     this.packing = undefined;
     const watcherSet = this.watcherSets.pop();
     if (watcherSet !== undefined) watcherSet.events = undefined;
-    if (this.watcherSets.length === 0) this.clear();
-  }
-
-  /** The first revision in the batch. Infinity if it is empty. */
-  firstRevision(): number {
-    let first = Number.POSITIVE_INFINITY;
-    for (const { events } of this.watcherSets) first = Math.min(first, events![0]!.revision);
-    return first;
+    if (this.watcherSets.length > 0) return;
+    if (this.isFull) this.bytesMax = Math.max(this.bytesMax, Math.min(2 * this.bytesMax, this.grownBytesMax));
+    this.clear();
   }
 
   /** Drops everything. */
@@ -130,6 +130,7 @@ export class EventBatch {
     this.watcherSets = [];
     this.overflow = [];
     this.packing = undefined;
+    this.revision = Number.POSITIVE_INFINITY;
     this.isFull = false;
     this.bytes = 0;
   }

@@ -17,14 +17,17 @@ export class EventLog {
   /** The first revision in the log. */
   completeFrom: number;
   private revisions: (readonly WatchEvent[])[] = [];
+  /** The memory of each revision when it was appended. */
+  private sizes: number[] = [];
   /** Index of the first revision that has not been dropped. */
   private head = 0;
   private bytes = 0;
-  private readonly bytesMax: number;
 
-  constructor(firstRevision: number, bytesMax: number) {
+  constructor(
+    firstRevision: number,
+    private readonly bytesMax: () => number,
+  ) {
     this.completeFrom = firstRevision;
-    this.bytesMax = bytesMax;
   }
 
   append(revision: number, events: readonly WatchEvent[]): void {
@@ -33,18 +36,27 @@ export class EventLog {
       "revisions are logged one by one",
     );
     this.revisions.push(events);
-    this.bytes += sizeInMemory(events);
-    while (this.bytes > this.bytesMax && this.revisions.length - this.head > 1) this.dropFirst();
+    const size = sizeInMemory(events);
+    this.sizes.push(size);
+    this.bytes += size;
+    const bytesMax = this.bytesMax();
+    while (this.bytes > bytesMax && this.revisions.length - this.head > 1) this.dropFirst();
   }
 
   /** Drops everything. The next revision will be `revision`. */
   restart(revision: number): void {
     if (this.revisions.length > 0) {
       this.revisions = [];
+      this.sizes = [];
       this.head = 0;
       this.bytes = 0;
     }
     this.completeFrom = revision;
+  }
+
+  /** Drops the revisions before this one. */
+  dropBefore(revision: number): void {
+    while (this.completeFrom < revision && this.head < this.revisions.length) this.dropFirst();
   }
 
   /** The events of a revision, which must be at or after {@link completeFrom}. */
@@ -55,11 +67,12 @@ export class EventLog {
   }
 
   private dropFirst(): void {
-    this.bytes -= sizeInMemory(this.revisions[this.head]!);
+    this.bytes -= this.sizes[this.head]!;
     this.revisions[this.head++] = NO_EVENTS;
     this.completeFrom++;
     if (this.head < 1024 || this.head * 2 < this.revisions.length) return;
     this.revisions = this.revisions.slice(this.head);
+    this.sizes = this.sizes.slice(this.head);
     this.head = 0;
   }
 }
@@ -68,6 +81,7 @@ const NO_EVENTS: readonly WatchEvent[] = [];
 
 function sizeInMemory(events: readonly WatchEvent[]): number {
   let bytes = EVENT_OVERHEAD_BYTES;
-  for (const event of events) bytes += event.plain.length + EVENT_OVERHEAD_BYTES;
+  for (const { plain, withPrevious = plain } of events)
+    bytes += plain.length + (withPrevious === plain ? 0 : withPrevious.length) + EVENT_OVERHEAD_BYTES;
   return bytes;
 }

@@ -28,7 +28,7 @@ const KEY_BYTES_PER_EVENT = 1024;
 /** An event is added to at most this many sets in one step. */
 const SETS_PER_STEP = 1024;
 
-export type HistoryBackend = Pick<Backend, "current">;
+export type HistoryBackend = Pick<Backend, "current" | "sizeInUse" | "fetchIds">;
 
 /** Parts of the current state machine. */
 export interface HistoryState {
@@ -80,10 +80,15 @@ export class HistoryReader {
       if (budget <= 0) return true;
       const isKnown = this.lookUp(event);
       if (isKnown) budget -= 1 + Math.floor(event.withPrevious!.length / BYTES_PER_RECORD);
-      else group.waitsForPages = true;
+      else this.awaitPages(group);
       return !isKnown;
     });
     return budget;
+  }
+
+  private awaitPages(group: WatcherGroup): void {
+    group.waitsForPages = true;
+    group.awaitedFetch = this.state.backend.fetchIds.last + 1;
   }
 
   /** Looks up the previous value of one event. Returns false if pages are missing. */
@@ -141,7 +146,7 @@ export class HistoryReader {
         return !stopped;
       });
     if (outcome === MISS) {
-      group.waitsForPages = true;
+      this.awaitPages(group);
     } else if (!stopped) {
       group.main = mainEnd;
       group.sub = 0;

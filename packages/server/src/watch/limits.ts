@@ -1,7 +1,7 @@
 /** Limits of work, memory and delay for one step of the watches. Tests make them small. */
 
 export interface WatchLimits {
-  /** Memory for events of recent revisions. */
+  /** Memory for events of recent revisions, in a small database. */
   readonly logBytesMax: number;
   /** A revision with more changes is delivered in slices, and not while it is applied. */
   readonly liveChangesMax: number;
@@ -34,7 +34,8 @@ export interface WatchLimits {
   readonly batchBytesMax: number;
   /**
    * The same for a group of slow readers. They accept little at a time, and the rest would have to
-   * be read again.
+   * be read again. The size doubles with each batch that they accept, or a client that was slow
+   * once could never catch up with previous values that come from the disk.
    */
   readonly slowBatchBytesMax: number;
   /**

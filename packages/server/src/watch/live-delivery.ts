@@ -80,10 +80,11 @@ export class LiveDelivery implements ChangeListener {
     watcherSets.length = 0;
     const { index } = this.groups.synced;
     // If there are more, they get the event later.
-    index.find(keyString(changes.key(0)), watcherSets, this.limits.liveDeliveriesMax + 1);
+    const key = keyString(changes.key(0));
+    index.find(key, watcherSets, this.limits.liveDeliveriesMax + 1);
     let deliveries = 0;
     for (let i = 0; i < watcherSets.length; i++) deliveries += watcherSets[i]!.size;
-    const events = this.begin(revision, changes, deliveries);
+    const events = this.begin(revision, changes, deliveries, key);
     if (events === undefined) return;
     const isTimed = this.times.begin(this.delivery);
     for (let i = 0; i < watcherSets.length; i++) this.deliverToSet(watcherSets[i]!, revision, events);
@@ -108,14 +109,19 @@ export class LiveDelivery implements ChangeListener {
   /**
    * The events to deliver now. Undefined if there are none, or if they will be delivered in slices.
    */
-  private begin(revision: number, changes: Changes, deliveries: number): WatchEvent[] | undefined {
+  private begin(
+    revision: number,
+    changes: Changes,
+    deliveries: number,
+    firstKey?: string,
+  ): WatchEvent[] | undefined {
     const { groups } = this;
     if (deliveries === 0 && !groups.needsLog) {
       this.skip(revision);
       return undefined;
     }
     groups.revision = revision;
-    const events = this.encode(revision, changes);
+    const events = this.encode(revision, changes, firstKey);
     if (events !== undefined) {
       this.deliveriesOfTurn += deliveries * deliveryCost(events);
       if (this.deliveriesOfTurn <= this.limits.liveDeliveriesMax) {
@@ -170,12 +176,12 @@ export class LiveDelivery implements ChangeListener {
   }
 
   /** Undefined if the revision is too large to be encoded while it is applied. */
-  private encode(revision: number, changes: Changes): WatchEvent[] | undefined {
+  private encode(revision: number, changes: Changes, firstKey?: string): WatchEvent[] | undefined {
     if (changes.length > this.limits.liveChangesMax) return undefined;
     const events: WatchEvent[] = [];
     for (let i = 0, bytes = 0; i < changes.length; i++) {
       if (bytes > this.limits.liveBytesMax) return undefined;
-      const key = keyString(changes.key(i));
+      const key = i === 0 && firstKey !== undefined ? firstKey : keyString(changes.key(i));
       const kv = changes.keyValue(i);
       const isDelete = changes.isDelete(i);
       const event = this.encoder.encode(revision, key, isDelete, changes.isCreate(i), kv, 0, kv.length);

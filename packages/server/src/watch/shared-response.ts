@@ -60,7 +60,7 @@ export class SharedResponse {
     this.idBytes = idBytes;
     if (!this.isRun(revision, events, lo, hi, withPrevious)) {
       this.begin(revision, events, lo, hi, withPrevious);
-    } else if (idBytes !== this.keptIdBytes && this.bodyBytes <= COPIED_BYTES_MAX) {
+    } else if (idBytes !== this.keptIdBytes && this.isWorthKeeping) {
       this.keep();
     }
     return this.bodyBytes + idBytes;
@@ -88,6 +88,11 @@ export class SharedResponse {
     this.events = NO_EVENTS;
     this.revision = -1;
     this.dropKept();
+  }
+
+  /** Large events are copied as fast one by one, and keeping them would need new memory. */
+  private get isWorthKeeping(): boolean {
+    return this.bodyBytes <= Math.min(COPIED_BYTES_MAX, (this.hi - this.lo) * SPACE_BYTES);
   }
 
   private isRun(

@@ -5,6 +5,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { WatchWorld } from "../testing/watch-world.ts";
+import { EventBatch } from "./event-batch.ts";
+import { DEFAULT_WATCH_LIMITS } from "./limits.ts";
 import { WatchEvent } from "./watch-event.ts";
 import { NO_END, ONE_KEY, WatchFlag } from "./watcher.ts";
 import { WatcherIndex } from "./watcher-index.ts";
@@ -228,4 +230,20 @@ test("a compaction cancels only a slice of the watchers in a turn", () => {
   );
   assert.equal(canceled(), 95);
   assert.deepEqual(client.texts(survivor), ["6 put a="]);
+});
+
+test("a watcher that was slow once reads ever larger batches while its stream accepts them", () => {
+  const batch = new EventBatch(
+    { ...DEFAULT_WATCH_LIMITS, slowBatchBytesMax: 1000, batchBytesMax: 8000 },
+    true,
+  );
+  const watcherSet = new WatcherSet();
+  const counts = Array.from({ length: 5 }, () => {
+    let count = 0;
+    while (!batch.isFull)
+      batch.add([watcherSet], new WatchEvent(++count, "a", false, true, new Uint8Array(1000)));
+    batch.dropLast();
+    return count;
+  });
+  assert.deepEqual(counts, [1, 2, 4, 8, 8]);
 });

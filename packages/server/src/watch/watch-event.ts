@@ -119,12 +119,27 @@ export class EventEncoder {
   }
 }
 
+let joinedSlab = Buffer.alloc(0);
+let joinedUsed = 0;
+
+/** New memory for each small event would cost more than the rest of its delivery. */
+function allocateJoined(size: number): Uint8Array {
+  if (size > SLAB_SHARE_BYTES_MAX) return Buffer.allocUnsafeSlow(size);
+  if (joinedUsed + size > joinedSlab.length) {
+    joinedSlab = Buffer.allocUnsafeSlow(SLAB_BYTES);
+    joinedUsed = 0;
+  }
+  joinedUsed += size;
+  return joinedSlab.subarray(joinedUsed - size, joinedUsed);
+}
+
 function joinPrevious(plain: Uint8Array, previous: Uint8Array): Uint8Array {
   let bodyStart = 1;
   while ((plain[bodyStart] as number) >= 0x80) bodyStart++;
   bodyStart++;
   const body = plain.length - bodyStart + 1 + sizeOfVarint(previous.length) + previous.length;
-  const bytes = Buffer.allocUnsafeSlow(1 + sizeOfVarint(body) + body);
+  const size = 1 + sizeOfVarint(body) + body;
+  const bytes = allocateJoined(size);
   bytes[0] = TAG_EVENT;
   let position = writeVarint(bytes, 1, body);
   bytes.set(plain.subarray(bodyStart), position);

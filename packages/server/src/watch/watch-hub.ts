@@ -64,6 +64,8 @@ export interface WatchHubOptions {
   readonly histograms: DeliveryHistograms;
   /** Called when there is work outside of a turn. `onTurn` must be called soon. */
   readonly wake: () => void;
+  /** In a large database, the log of recent events may grow to this size. */
+  readonly spareBytes?: number | undefined;
   readonly limits?: Partial<WatchLimits>;
 }
 
@@ -79,6 +81,7 @@ export interface WatchSpec {
   readonly flags: number;
 }
 
+const LOG_SHARE = 1 / 32;
 const FRAGMENT_EXTRA_BYTES = 512 * 1024;
 
 const REASON_COMPACTED = "etcdserver: mvcc: required revision has been compacted";
@@ -108,7 +111,7 @@ export class WatchHub {
     const { currentRevision } = state.store;
     const limits = { ...DEFAULT_WATCH_LIMITS, ...options.limits };
     this.limits = limits;
-    this.eventLog = new EventLog(currentRevision + 1, limits.logBytesMax);
+    this.eventLog = new EventLog(currentRevision + 1, () => this.logBytesMax);
     this.reader = new HistoryReader(this.eventLog, state);
     this.delivery = new Delivery(headersOf(state), options.maxRequestBytes + FRAGMENT_EXTRA_BYTES, limits);
     this.times = new DeliveryTimes(options.histograms);
@@ -116,6 +119,12 @@ export class WatchHub {
     const { groups, eventLog, reader, delivery, times } = this;
     this.live = new LiveDelivery({ groups, eventLog, reader, delivery, times, limits, wake: options.wake });
     state.store.listener = this.live;
+  }
+
+  /** A large database is written at a high rate, and its history is slow to read. */
+  private get logBytesMax(): number {
+    const { state, spareBytes = 0 } = this.options;
+    return Math.max(this.limits.logBytesMax, Math.min(state.backend.sizeInUse * LOG_SHARE, spareBytes));
   }
 
   get streamCount(): number {
@@ -256,6 +265,7 @@ export class WatchHub {
     const more = this.groups.run(left);
     if (isTimed) this.times.end(this.delivery);
     if (!this.groups.needsLog) this.eventLog.restart(this.groups.revision + 1);
+    else this.eventLog.dropBefore(this.groups.neededRevision);
     switchActivity(outer);
     return more || this.closing.length > 0 || this.ticking.size > 0;
   }
@@ -271,8 +281,8 @@ export class WatchHub {
   }
 
   /** Called when pages have arrived. `onTurn` must be called afterwards. */
-  onPages(): void {
-    this.groups.onPages();
+  onPages(fetch: number): void {
+    this.groups.onPages(fetch);
   }
 
   /** When `onTurn` must be called at the latest. Infinity: only after an event. */

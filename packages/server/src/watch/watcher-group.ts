@@ -39,6 +39,8 @@ export class WatcherGroup {
   isSending = false;
   /** Whether pages are missing. Reading continues when some have arrived. */
   waitsForPages = false;
+  /** The fetch that brings them, unless all were requested before. */
+  awaitedFetch = 0;
   /** The group has read this many records of its current share. */
   recordsOfShare = 0;
 
@@ -57,6 +59,11 @@ export class WatcherGroup {
     return this.isBetweenRevisions && this.batch.isEmpty && !this.isSending && this.overtaken === undefined;
   }
 
+  /** The watchers have been sent everything before this revision. */
+  get sentRevision(): number {
+    return Math.min(this.main, this.batch.revision);
+  }
+
   /** The first revision that a watcher still needs from the store. */
   positionOf(watcher: Watcher): number {
     return Math.max(watcher.next, this.main);
@@ -67,7 +74,7 @@ export class WatcherGroup {
    * one from which it came.
    */
   rewind(): void {
-    this.main = Math.min(this.main, this.batch.firstRevision());
+    this.main = Math.min(this.main, this.batch.revision);
     this.batch.clear();
     this.unknown = [];
     this.unfinished = undefined;

@@ -61,6 +61,18 @@ export class WatcherGroups {
     return this.laggingCount > 0 || this.isSyncedGroupBehind;
   }
 
+  /** No watcher needs an earlier revision. 0 if that would take long to find out. */
+  get neededRevision(): number {
+    if (this.queue.isLong) return 0;
+    let needed = this.synced.sentRevision;
+    let catchingUp = 0;
+    for (const group of this.queue.all) {
+      needed = Math.min(needed, group.sentRevision);
+      catchingUp += group.index.size;
+    }
+    return catchingUp < this.laggingCount ? 0 : needed;
+  }
+
   /** Whether the last `run` left nothing to do, and no watcher has fallen behind since. */
   get isIdle(): boolean {
     return this.wasIdle && this.returning.length === 0 && !this.needsLog;
@@ -169,10 +181,12 @@ export class WatcherGroups {
     return this.returning.length > 0 || isSyncedGroupRunnable || this.queue.isRunnable;
   }
 
-  /** Called when pages have arrived. */
-  onPages(): void {
-    this.synced.waitsForPages = false;
-    for (const group of this.queue.all) group.waitsForPages = false;
+  /** Called when pages have arrived. A group that waits for a later fetch would miss again. */
+  onPages(fetch: number): void {
+    const { last } = this.state.backend.fetchIds;
+    for (const group of [this.synced, ...this.queue.all]) {
+      if (group.awaitedFetch <= fetch || group.awaitedFetch > last) group.waitsForPages = false;
+    }
   }
 
   /**

@@ -39,7 +39,8 @@ export class WatcherIndex {
    * continues a search: it is a watcher of the last set that was found.
    */
   find(key: string, found: WatcherSet[], countMax = Number.POSITIVE_INFINITY, after?: Watcher): void {
-    const watcherSet = after === undefined ? this.keys.get(mapKey(key)) : undefined;
+    // Hashing the key is the larger part of a search among a few ranges.
+    const watcherSet = after === undefined && this.keys.size > 0 ? this.keys.get(mapKey(key)) : undefined;
     if (watcherSet !== undefined) found.push(watcherSet);
     this.ranges.stab(key, found, countMax, after);
   }
