@@ -13,6 +13,7 @@ function processWith(limitMb: number, cpuShare = 1) {
     busyMs: () => state.busyMs,
     cpuMs: () => state.busyMs * cpuShare,
     heapBytes: (generation) => state[generation] * MB,
+    bufferBytes: () => residentMb() * MB,
     residentBytes: () => residentMb() * MB,
     setAllocatorSlack() {},
     collect() {
@@ -83,4 +84,16 @@ test("the old generation gets more space only under load, while it is small and 
   };
   assert.equal(percent(8192, 12, 1), 400);
   assert.deepEqual([percent(8192, 12, 0), percent(8192, 100, 1), percent(1024, 12, 1)], [0, 0, 0]);
+});
+
+test("full collections follow the growth of buffers only in a large process with memory to spare", () => {
+  const hasManyBuffers = (limitMb: number, buffersMb: number) => {
+    const { state, governor } = processWith(limitMb);
+    state.garbageMb = buffersMb;
+    return governor.hasManyBuffers;
+  };
+  assert.deepEqual(
+    [hasManyBuffers(16_000, 1000), hasManyBuffers(16_000, 300), hasManyBuffers(2000, 1000)],
+    [true, false, false],
+  );
 });

@@ -33,6 +33,7 @@ const QUIET_YOUNG_BYTES_MAX = 8 * MEBIBYTE;
 const BUSY_OLD_GROWTH_PERCENT = 400;
 const BUSY_OLD_GROWTH_HEAP_BYTES_MAX = 32 * MEBIBYTE;
 const BUSY_OLD_GROWTH_LIMIT_BYTES_MIN = 2048 * MEBIBYTE;
+const MANY_BUFFERS_BYTES = 768 * MEBIBYTE;
 
 export interface Runtime {
   nowMs(): number;
@@ -41,6 +42,8 @@ export interface Runtime {
   /** The total CPU time of all threads. */
   cpuMs(): number;
   heapBytes(generation: "new" | "old"): number;
+  /** The memory of the main thread's buffers, which includes the index and the values. */
+  bufferBytes(): number;
   residentBytes(): number;
   /** How much free memory the allocator keeps for reuse. */
   setAllocatorSlack(bytes: number): void;
@@ -81,6 +84,11 @@ export class MemoryGovernor {
     const hasSpace = this.isBusy && this.limitBytes >= BUSY_OLD_GROWTH_LIMIT_BYTES_MIN;
     const isSmall = hasSpace && this.runtime.heapBytes("old") <= BUSY_OLD_GROWTH_HEAP_BYTES_MAX;
     return isSmall ? BUSY_OLD_GROWTH_PERCENT : 0;
+  }
+
+  /** Whether full collections should follow the growth of the buffers, and not a fixed amount. */
+  get hasManyBuffers(): boolean {
+    return this.limitBytes >= 4 * MANY_BUFFERS_BYTES && this.runtime.bufferBytes() >= MANY_BUFFERS_BYTES;
   }
 
   /** Must be called every {@link CHECK_INTERVAL_MS}. */

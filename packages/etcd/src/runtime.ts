@@ -6,12 +6,18 @@
 
 import { readFileSync } from "node:fs";
 import { PerformanceObserver } from "node:perf_hooks";
-import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { collectGarbage, memoryOfProcess, setAllocatorSlack, trimAllocator } from "@etcd-ts/base";
 import { CHECK_INTERVAL_MS, MemoryGovernor } from "./memory-governor.ts";
 
 /** The newest V8 that is known to have these flags. It prints an error for an unknown one. */
 const V8_MAJOR_MAX = 14;
+/**
+ * By default, V8 does a full collection after each 64 MiB of new buffers, however many there are.
+ * From this version on, it can wait until they have grown by a factor instead.
+ */
+const V8_MAJOR_WITH_BUFFER_LIMIT = 14;
+const BUFFER_GROWTH = 1.15;
 
 /**
  * Returns the function to call when the start is over. Flags are set only from then on: with any
@@ -27,6 +33,7 @@ export function tuneRuntime(): () => void {
     },
     heapBytes: (generation) =>
       getHeapSpaceStatistics().find((it) => it.space_name === `${generation}_space`)?.space_size ?? 0,
+    bufferBytes: () => getHeapStatistics().external_memory,
     residentBytes,
     setAllocatorSlack,
     collect: collectGarbage,
@@ -36,13 +43,19 @@ export function tuneRuntime(): () => void {
     governor.check();
     setTimeout(check, CHECK_INTERVAL_MS).unref();
   };
+  const v8Major = Number.parseInt(process.versions.v8, 10);
+  let scalesWithBuffers = false;
   const steerGrowth = (collections: number) => {
     setFlagsFromString(`--semi-space-growth-factor=${governor.mayGrowAfter(collections) ? 2 : 1}`);
     setFlagsFromString(`--heap-growing-percent=${governor.oldGrowthPercent}`);
+    if (scalesWithBuffers || v8Major < V8_MAJOR_WITH_BUFFER_LIMIT || !governor.hasManyBuffers) return;
+    scalesWithBuffers = true;
+    setFlagsFromString(`--external-memory-max-growing-factor=${BUFFER_GROWTH}`);
+    setFlagsFromString("--external-memory-accounted-in-global-limit");
   };
   setTimeout(check, 100).unref();
   return () => {
-    if (Number.parseInt(process.versions.v8, 10) > V8_MAJOR_MAX) return;
+    if (v8Major > V8_MAJOR_MAX) return;
     steerGrowth(0);
     new PerformanceObserver((list) => steerGrowth(list.getEntries().length)).observe({ entryTypes: ["gc"] });
     // V8 resets the factor whenever it creates a heap.
