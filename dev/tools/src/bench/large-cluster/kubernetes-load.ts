@@ -111,7 +111,8 @@ export class KubernetesLoad {
       () => "RangeStream",
       (error) => (error.message.includes("status 12:") ? "Range" : Promise.reject(error)),
     );
-    for (const store of Object.values(this.stores)) {
+    // The Leases come last, because they are the most recent writes of a running cluster.
+    for (const store of [this.stores.pods, this.stores.nodes, this.stores.leases]) {
       let created = 0;
       const createMore = () => {
         while (created < store.resource.count && this.writesInFlight < FILL_IN_FLIGHT_MAX) {
