@@ -167,6 +167,8 @@ export class KeyIndex {
     this.change(slot, isKnown, true, create, main, sub, version);
     if (isKnown) this.arena.retire(slots.record(slot));
     this.records.setKv(slot, key, create, main, version, value, lease);
+    // A key that is updated will be updated again, and watchers then need its previous value.
+    if (wasLive) this.records.noteRead(slot);
     if (!isKnown) this.hash.insert(key, slot);
     if (!wasLive) this.place(slot, key, true, isKnown);
     return slot;

@@ -24,10 +24,11 @@ import { recordsOf } from "./slab.ts";
 /** A value stays in memory if dropping it would save fewer bytes than this. */
 const COLD_SAVING_MIN = 64;
 /**
- * How many recently read values may be passed over before one is dropped anyway. This bounds the
- * time of a write.
+ * How many recently used values may be passed over before one is dropped anyway. This bounds the
+ * time of a write. Small values count less, or one large write would drop dozens of busy ones.
  */
 const SECOND_CHANCES = 16;
+const SECOND_CHANCE_BYTES = 16 * 1024;
 /** While values take less than this share of their limit, reads are not recorded. */
 const QUIET_SHARE = 7 / 8;
 /** One step of evacuation looks at this many slabs. */
@@ -70,7 +71,7 @@ export class KeyRecords {
     return (this.slots.flags(slot) & COLD) !== 0;
   }
 
-  /** Records that the value is being read. It is then passed over once when values are dropped. */
+  /** Records that the value is in use. It is then passed over once when values are dropped. */
   noteRead(slot: number): void {
     if (this.notesReads) this.slots.setFlags(slot, RECENTLY_READ, 0);
   }
@@ -147,8 +148,8 @@ export class KeyRecords {
       const reference = arena.nextValue();
       const slot = arena.owner(reference);
       if (!slots.isUsed(slot) || slots.record(slot) !== reference) continue;
-      if ((slots.flags(slot) & RECENTLY_READ) === 0 || chances === 0) return slot;
-      chances--;
+      if ((slots.flags(slot) & RECENTLY_READ) === 0 || chances <= 0) return slot;
+      chances -= Math.min(1, Math.max(arena.length(reference), 512) / SECOND_CHANCE_BYTES);
       slots.setFlags(slot, 0, RECENTLY_READ);
     }
   }
