@@ -187,24 +187,26 @@ export class WritePath {
   propose(): void {
     if (!this.forwarded.isEmpty) this.passForwarded();
     if (this.queue.count === 0 || !this.canPropose) return;
-    this.dropObsolete();
     this.proposeNext();
   }
 
   /**
-   * Fails queued proposals that were cancelled, are denied now, or belong to an ended leadership.
+   * Fails a proposal that was cancelled, is denied now, or belongs to an ended leadership. Only
+   * those that leave the queue are checked, or a backlog would slow down its own processing.
    */
-  private dropObsolete(): void {
-    const { raft, nowMs, options } = this.context;
+  private failIfObsolete(proposal: Proposal): boolean {
+    const { raft, nowMs, options, state } = this.context;
+    const { gone, detached, proposedAtMs, leaderTerm } = proposal;
     // A client that has only half-closed its connection cannot be told from one that has left.
-    const isCanceled = ({ gone, detached, proposedAtMs }: Proposal) =>
-      gone === true || (nowMs - proposedAtMs > options.heartbeatMs && detached === true);
-    const isStale = ({ leaderTerm }: Proposal) => leaderTerm !== undefined && !raft.leadsIn(leaderTerm);
-    for (const proposal of this.queue.takeWhere((queued) => isCanceled(queued) || isStale(queued)))
-      this.giveUp(proposal, isStale(proposal) ? ERRORS.notLeader : ERRORS.contextCanceled);
-    if (!this.context.state.auth.enabled) return;
-    for (const proposal of this.queue.takeWhere((queued) => this.denialOf(queued) !== undefined))
-      settleWithError(proposal, this.denialOf(proposal)!);
+    const isCanceled = gone === true || (nowMs - proposedAtMs > options.heartbeatMs && detached === true);
+    const isStale = leaderTerm !== undefined && !raft.leadsIn(leaderTerm);
+    if (isStale || isCanceled) {
+      this.giveUp(proposal, isStale ? ERRORS.notLeader : ERRORS.contextCanceled);
+      return true;
+    }
+    const denial = state.auth.enabled ? this.denialOf(proposal) : undefined;
+    if (denial !== undefined) settleWithError(proposal, denial);
+    return denial !== undefined;
   }
 
   /**
@@ -229,7 +231,6 @@ export class WritePath {
   flush(): void {
     assert(this.context.raft.isLeader, "only a leader flushes, before it transfers the leadership");
     if (this.awaitsEarlierTerm) return;
-    this.dropObsolete();
     while (this.queue.count > 0) {
       this.queue.retire(Number.POSITIVE_INFINITY);
       this.proposeNext();
@@ -238,7 +239,11 @@ export class WritePath {
 
   private proposeNext(): void {
     const { raft, ids, metrics } = this.context;
-    const proposals = this.queue.take(this.context.appendBytesMax, this.context.nowMs);
+    const proposals: Proposal[] = [];
+    for (const proposal of this.queue.take(this.context.appendBytesMax, this.context.nowMs)) {
+      const hasFailed = this.failIfObsolete(proposal);
+      if (!hasFailed) proposals.push(proposal);
+    }
     if (proposals.length === 0) return;
     // Proposals in progress are searched by id, and the queue may have changed their order.
     for (const proposal of proposals) proposal.id = ids.next();
