@@ -3,6 +3,8 @@
  * The schedule is written in the same batch as the first removals, or in an earlier one, so that a
  * restart can continue after a crash. Callers of a `physical` compaction get a response when the
  * removal is finished and durable.
+ *
+ * While writes wait, the pauses are longer, unless the next compaction is already due.
  */
 
 import type { FinishedCompaction, KeyValueStore } from "@etcd-ts/mvcc";
@@ -17,6 +19,9 @@ export interface CompactionPace {
 
 /** The default is upstream's. */
 export const DEFAULT_COMPACTION_PACE: CompactionPace = { sliceRecords: 1000, pauseMs: 10 };
+
+/** While writes wait, a pause is this many times as long as the work before it. */
+const YIELDING_PAUSE_FACTOR = 10;
 
 /** Called when a removal is finished, with the time that it took. */
 export type OnCompactionFinished = (done: FinishedCompaction, tookMs: number) => void;
@@ -33,6 +38,8 @@ export class Compactions {
   /** When the last removal was scheduled, by the metrics' clock. */
   private scheduledAtMs = 0;
   private resumesAtMs = 0;
+  /** The time of the slices since the last pause. */
+  private workMs = 0;
   private waiters: Waiter[] = [];
   /** When the current removal began. */
   private beganAtMs: number | undefined;
@@ -66,8 +73,8 @@ export class Compactions {
   }
 
   /** Runs a slice if one is due. */
-  run(nowMs: number): void {
-    if (this.isReady && nowMs >= this.resumesAtMs) this.runSlice(nowMs);
+  run(nowMs: number, areWritesWaiting: boolean): void {
+    if (this.isReady && nowMs >= this.resumesAtMs) this.runSlice(nowMs, areWritesWaiting);
     this.respondToFinished();
   }
 
@@ -75,7 +82,7 @@ export class Compactions {
     return this.waiters.length === 0 && this.store.compaction === undefined;
   }
 
-  private runSlice(nowMs: number): void {
+  private runSlice(nowMs: number, areWritesWaiting: boolean): void {
     this.beganAtMs ??= nowMs;
     const { metrics } = this;
     const sliceBegunAtMs = metrics.clock.nowMs();
@@ -89,8 +96,16 @@ export class Compactions {
     if (progress === "done") metrics.compactionTotalMs.observe(endedAtMs - this.scheduledAtMs);
     this.waitsForPages = progress === "miss";
     // After a wait for pages no other pause is needed.
-    if (!this.waitsForPages) this.resumesAtMs = nowMs + this.pace.pauseMs;
+    this.workMs += endedAtMs - sliceBegunAtMs;
+    if (!this.waitsForPages) this.pause(nowMs, areWritesWaiting);
     if (progress === "done") this.logFinished(nowMs);
+  }
+
+  private pause(nowMs: number, areWritesWaiting: boolean): void {
+    const { compactionsScheduled, compactionsFinished } = this.store;
+    const yields = areWritesWaiting && compactionsScheduled - compactionsFinished === 1;
+    this.resumesAtMs = nowMs + Math.max(this.pace.pauseMs, yields ? YIELDING_PAUSE_FACTOR * this.workMs : 0);
+    this.workMs = 0;
   }
 
   /** When the next slice is due. Infinity if there is none, or if it waits for something else. */

@@ -52,6 +52,9 @@ import type { MemberOptions } from "./member-options.ts";
 const APPLY_SLICE_MIN = 64;
 const APPLY_SLICE_MAX = 4096;
 
+/** With this many unfinished writes, a member is short of time. */
+const BACKLOG_WRITES = 500;
+
 const MAINTENANCE = { path: "compaction or index checkpoint" };
 
 const META_CONF_STATE = utf8Bytes("confState");
@@ -312,14 +315,14 @@ export class StateMachine implements ApplierContext {
     return this.applyWaitsForPages || this.compactions.waitsForPages;
   }
 
-  /** Runs slices of the background work. */
-  work(): void {
+  /** Runs slices of the background work. `pendingWrites`: those of this member's clients. */
+  work(pendingWrites: number): void {
     const { compactions, checkpoints, nowMs } = this;
     if (compactions.isIdle && !checkpoints.hasWork(nowMs)) return;
     const outer = switchActivity(MAINTENANCE);
     // A checkpoint that a removal needs must begin before it.
     checkpoints.run(nowMs);
-    compactions.run(nowMs);
+    compactions.run(nowMs, Math.max(pendingWrites, this.applier.pending) >= BACKLOG_WRITES);
     switchActivity(outer);
   }
 

@@ -224,7 +224,7 @@ export class TurnLoop {
     // 3. Compaction and watches run a slice. The batch closes afterwards, so that it includes what
     // the compaction has removed. A database that is about to be replaced is only read.
     const { isAwaited } = snapshotInstall;
-    if (!isAwaited) member.state.work();
+    if (!isAwaited) member.state.work(writes.pendingCount);
     const hasWatchWork = watches.onTurn(member.nowMs);
     if (hasWatchWork) member.wake();
     if (!isAwaited) member.state.persist();

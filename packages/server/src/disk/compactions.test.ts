@@ -1,0 +1,28 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { KeyValueStore } from "@etcd-ts/mvcc";
+import { ServerMetrics } from "../metrics/server-metrics.ts";
+import { Compactions, DEFAULT_COMPACTION_PACE } from "./compactions.ts";
+import type { Persistence } from "./persistence.ts";
+
+/** The pause after a slice that takes 4 ms. */
+function pauseMs(compactionsScheduled: number, areWritesWaiting: boolean): number {
+  let nowMs = 0;
+  const run = () => {
+    nowMs += 4;
+    return "more";
+  };
+  const store = {
+    compaction: { run },
+    compactionsScheduled,
+    compactionsFinished: 0,
+  } as unknown as KeyValueStore;
+  const metrics = new ServerMetrics({ nowMs: () => nowMs, unixSeconds: () => 0 });
+  const compactions = new Compactions(store, {} as Persistence, metrics, DEFAULT_COMPACTION_PACE, () => {});
+  compactions.run(0, areWritesWaiting);
+  return compactions.nextWakeMs();
+}
+
+test("a removal yields to waiting writes, unless the next compaction is already due", () => {
+  assert.deepEqual([pauseMs(1, false), pauseMs(1, true), pauseMs(2, true)], [10, 40, 10]);
+});
