@@ -17,7 +17,13 @@ export * from "./backend/reader-thread.ts";
 export { type ReaderReply, type ReaderRequest, ReaderWork } from "./backend/reader-work.ts";
 export { RecordChunk } from "./backend/record-chunk.ts";
 export { addDigest, DigestCursor, type RecordDigests } from "./backend/record-digests.ts";
-export { decodeRecordKey, encodeRecordKey, minorOf, recordKeyError } from "./backend/record-key.ts";
+export {
+  decodeRecordKey,
+  encodeRecordKey,
+  minorOf,
+  recordKeyBytes,
+  recordKeyError,
+} from "./backend/record-key.ts";
 export { RecordLoader } from "./backend/record-loader.ts";
 export * from "./bbolt/index.ts";
 export * from "./disk/disk.ts";

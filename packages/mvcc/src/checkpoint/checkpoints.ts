@@ -60,6 +60,8 @@ const PAUSE_PER_SLICE = 4;
 const URGENT_SPEEDUP = 4;
 /** The pause between two checkpoints, in proportion to the time of all slices of the last one. */
 const PAUSE_PER_CHECKPOINT = 30;
+/** While writes wait, the pause is this much longer. */
+const YIELDING_SLOWDOWN = 4;
 const BLOCKS_IN_FLIGHT_MAX = 4;
 
 /** Commands to the host about the checkpoint that is being written. */
@@ -122,16 +124,17 @@ export class Checkpoints {
   }
 
   /** Runs a slice, or begins a checkpoint if one is due. */
-  run(nowMs: number): void {
+  run(nowMs: number, areWritesWaiting = false): void {
     if (!this.hasWork(nowMs)) return;
     if (this.writing === undefined) return this.begin();
     this.resumesAtMs = nowMs + SLICE_PAUSE_MS;
     const beganAtMs = this.context.clockMs();
-    const speedup = this.context.store.nextRemoval === undefined ? 1 : URGENT_SPEEDUP;
+    const speedup = this.context.store.nextRemoval === undefined || areWritesWaiting ? 1 : URGENT_SPEEDUP;
+    const slowdown = areWritesWaiting ? YIELDING_SLOWDOWN : 1;
     this.runSlice(this.writing, speedup * SLICE);
     const tookMs = this.context.clockMs() - beganAtMs;
     this.slicesMs += tookMs;
-    this.resumesAtMs = nowMs + Math.max(SLICE_PAUSE_MS, (PAUSE_PER_SLICE * tookMs) / speedup);
+    this.resumesAtMs = nowMs + Math.max(SLICE_PAUSE_MS, (PAUSE_PER_SLICE * tookMs * slowdown) / speedup);
   }
 
   /** Whether `run` would do anything now. */

@@ -12,7 +12,7 @@
  */
 
 import { assert, EMPTY_BYTES } from "@etcd-ts/base";
-import { addDigest, MISS, minorOf } from "@etcd-ts/storage";
+import { addDigest, MISS, minorOf, recordKeyBytes, type VisitRecord } from "@etcd-ts/storage";
 import { LIVE } from "../index/key-slots.ts";
 import { CountScan } from "../read/count-scan.ts";
 import { FetchSize } from "../read/key-value-reader.ts";
@@ -29,10 +29,22 @@ const COMPACTION_BATCH_RECORDS = 1000;
 const BYTES_PER_RECORD = 16 * 1024;
 /** So many bytes of a key, which may be looked up, count as a record. */
 const KEY_BYTES_PER_RECORD = 1024;
+/** Changes that are at most this many revisions apart, on average, are read with one scan. */
+const DENSE_REVISIONS = 4;
+/** Beyond this, a new descent of the tree is cheaper than a scan to the next change. */
+const SKIPPED_MAX = 16;
 /** A slice of the hash may do this many times as many of its own units of work. */
 const HASH_UNITS_PER_RECORD = 16;
 export const SCHEDULED_COMPACTION = Buffer.from("scheduledCompactRev");
 export const FINISHED_COMPACTION = Buffer.from("finishedCompactRev");
+
+interface AdjacentRecords {
+  readonly main: number;
+  readonly minor: number;
+  readonly bytes: Uint8Array;
+  readonly start: number;
+  end: number;
+}
 
 export class Removal implements Task, FinishedCompaction {
   /** Set when the removal is done, if its hash was completed at once. */
@@ -46,10 +58,14 @@ export class Removal implements Task, FinishedCompaction {
   /** If the compaction keeps no record at all, upstream hashes those below the previous one too. */
   private keepsNothing = false;
   /** The next changes to remove. Their records are fetched together. */
-  private group: ObsoleteChange[] = [];
-  /** How many of the group were removed, and the bytes that were read for them. */
-  private groupCount = 0;
+  private readonly group: ObsoleteChange[] = [];
+  /** How many of the group are digested, and the bytes that were read for them. */
+  private digested = 0;
   private groupBytes = 0;
+  /** Records that follow each other in memory share a digest, since long inputs are faster. */
+  private adjacent: AdjacentRecords | undefined;
+  /** How many records that stay the scan has passed in a row. */
+  private skipped = 0;
   private readonly fetchSize = new FetchSize();
   private hashing: CompactionHashTask | undefined;
   /** What is left of the budget. Slices that end in a miss share one, since no pause follows them. */
@@ -135,67 +151,98 @@ export class Removal implements Task, FinishedCompaction {
 
   private remove(obsolete: ObsoleteChanges): Progress {
     while (this.left > 0) {
-      if (this.group.length === 0) this.takeGroup(obsolete);
+      if (this.digested === this.group.length) this.takeGroup(obsolete);
       if (this.group.length === 0) return "done";
-      const isInMemory = this.removeGroup();
+      const from = this.digested;
+      const isInMemory = this.digestGroup();
+      for (let i = from; i < this.digested; i++) this.removeChange(this.group[i]!);
       if (!isInMemory) return "miss";
     }
     return "more";
   }
 
   private takeGroup(obsolete: ObsoleteChanges): void {
-    if (this.groupCount > 0) this.fetchSize.onFetched(this.groupCount, this.groupBytes);
-    this.groupCount = 0;
+    const { group } = this;
+    if (group.length > 0) this.fetchSize.onFetched(group.length, this.groupBytes);
+    group.length = 0;
+    this.digested = 0;
     this.groupBytes = 0;
-    for (let count = Math.min(this.fetchSize.kvs, this.left); count > 0; count--) {
+    while (group.length < Math.min(this.fetchSize.kvs, this.left)) {
       const change = obsolete.take();
       if (change === undefined) return;
-      this.group.push(change);
+      group.push(change);
     }
   }
 
-  /**
-   * Removes changes of the group as far as the budget goes. Returns false if a record is not in
-   * memory; the pages of all later ones are then requested too.
-   */
-  private removeGroup(): boolean {
+  /** Digests the group's records as far as the budget goes. Returns false if pages are missing. */
+  private digestGroup(): boolean {
     const { group } = this;
-    let count = 0;
-    for (; count < group.length && this.left > 0; count++) {
-      const record = this.hashedRecord(group[count]!);
-      if (record === MISS) break;
-      this.removeChange(group[count]!, record);
+    const view = this.state.backend.current();
+    while (this.digested < group.length && this.left > 0) {
+      const from = this.digested;
+      const change = group[from]!;
+      if (!this.isHashedChange(change)) {
+        this.pass(change, 0);
+        continue;
+      }
+      // A scan requests the following pages by itself.
+      const isDense = group.at(-1)!.main - change.main < DENSE_REVISIONS * (group.length - from - 1);
+      const mainEnd = (isDense ? this.revision : change.main) + 1;
+      const missed = view.scanRecords(change.main, change.sub, mainEnd, this.visit);
+      this.endRun();
+      if (this.digested > from) continue;
+      if (missed !== MISS) throw damaged(change.main, change.sub, "it is not there");
+      for (let i = from + 1; i < group.length && !isDense; i++)
+        view.record(group[i]!.main, group[i]!.sub, group[i]!.tombstone);
+      return false;
     }
-    this.group = group.slice(count);
-    if (this.left <= 0 || this.group.length === 0) return true;
-    for (let i = 1; i < this.group.length; i++) this.hashedRecord(this.group[i]!);
-    return false;
+    return true;
   }
 
-  /** The stored value of a change. Undefined if the hash does not cover it. */
-  private hashedRecord({ main, sub, tombstone }: ObsoleteChange): Uint8Array | undefined | typeof MISS {
-    const { previousRevision } = this;
-    if (!this.isHashed || (tombstone && main === previousRevision)) return undefined;
-    if (main <= previousRevision && !this.keepsNothing) return undefined;
-    const record = this.state.backend.current().record(main, sub, tombstone);
-    if (record === undefined) throw damaged(main, sub, "it is not there");
-    return record;
+  private readonly visit: VisitRecord = (main, sub, tombstone, bytes, start, end) => {
+    const change = this.group[this.digested]!;
+    if (main !== change.main || sub !== change.sub) return main < change.main && this.skipped++ < SKIPPED_MAX;
+    const minor = minorOf(sub, tombstone);
+    const run = this.adjacent;
+    if (run?.bytes === bytes && run.end + recordKeyBytes(minor) === start) run.end = end;
+    else {
+      this.endRun();
+      this.adjacent = { main, minor, bytes, start, end };
+    }
+    this.pass(change, end - start);
+    this.skipped = 0;
+    const next = this.group[this.digested];
+    return this.left > 0 && next !== undefined && this.isHashedChange(next);
+  };
+
+  private endRun(): void {
+    if (this.adjacent === undefined) return;
+    const { main, minor, bytes, start, end } = this.adjacent;
+    addDigest(this.incompleteHash!.removed, main, minor, bytes, start, end);
+    this.adjacent = undefined;
   }
 
-  private removeChange({ main, sub, tombstone, slot }: ObsoleteChange, record: Uint8Array | undefined): void {
+  private isHashedChange({ main, tombstone }: ObsoleteChange): boolean {
+    if (!this.isHashed || (tombstone && main === this.previousRevision)) return false;
+    return main > this.previousRevision || this.keepsNothing;
+  }
+
+  /** Moves past the next change of the group, and charges the budget for its removal. */
+  private pass({ slot }: ObsoleteChange, recordBytes: number): void {
+    const keyBytes = slot < 0 ? 0 : this.state.index.records.keyLength(slot);
+    this.left -= 1 + Math.floor(recordBytes / BYTES_PER_RECORD + keyBytes / KEY_BYTES_PER_RECORD);
+    this.groupBytes += recordBytes;
+    this.digested++;
+  }
+
+  private removeChange({ main, sub, tombstone, slot }: ObsoleteChange): void {
     const { index, backend, counters } = this.state;
     assert(main <= this.revision, "nothing above the compaction is removed");
-    if (record !== undefined) addDigest(this.incompleteHash!.removed, main, minorOf(sub, tombstone), record);
-    const bytes = record?.length ?? 0;
-    this.groupCount++;
-    this.groupBytes += bytes;
-    this.left -= 1 + Math.floor(bytes / BYTES_PER_RECORD);
     backend.deleteRecord(main, sub, tombstone);
     counters.compactedRecords++;
     this.removed++;
     if (slot < 0) return void index.obsoleteRaises.shift();
     assert(index.isOldest(slot, main, sub), "changes are forgotten oldest first");
-    this.left -= Math.floor(index.records.keyLength(slot) / KEY_BYTES_PER_RECORD);
     index.forgetOldest(slot);
   }
 

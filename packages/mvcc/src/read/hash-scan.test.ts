@@ -85,8 +85,8 @@ test("a compaction reads only what it removes, and its hash is the same whenever
       world.apply(() => store.putOne(utf8Bytes(key), new Uint8Array(bytes), 0n));
     for (let i = 0; i < 1000; i++) put(`pod${i}`, 5000);
     for (let i = 0; i < 10; i++) put(`pod${i * 97}`, 10);
-    // These are more digests than a chunk holds, and than a slice takes.
-    for (let i = 0; i < 12_000; i++) put("lease", 1);
+    // Records that stay separate the digests, which are more than a chunk holds or a slice takes.
+    for (let i = 0; i < 24_000; i++) put(i % 2 === 0 ? "lease" : `e${i}`, 1);
     world.commit();
     let readBytes = 0;
     const read = storage.read.bind(storage);
@@ -112,7 +112,7 @@ test("a compaction reads only what it removes, and its hash is the same whenever
   });
   assert.deepEqual(lazy!.outcome, eager!.outcome);
   assert.ok(eager!.compactionBytes > 5_000_000);
-  assert.ok(lazy!.compactionBytes < 1_200_000, `${lazy!.compactionBytes} bytes were read`);
+  assert.ok(lazy!.compactionBytes < 2_000_000, `${lazy!.compactionBytes} bytes were read`);
 });
 
 /** A store and its model. The model finishes each compaction at once. */

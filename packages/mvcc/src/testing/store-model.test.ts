@@ -106,7 +106,7 @@ for (const setting of settings) {
   const name = `missing pages ${missing}, ${nodeEntriesMax} entries a node, budget ${budgetMax}, arena ${valueBytesMax}`;
   test(`the store responds as the model does: ${name}`, () => {
     let misses = 0;
-    for (let seed = 1; seed <= 5; seed++) {
+    for (let seed = 1; seed <= 7; seed++) {
       const world = new StoreWorld({ ...setting, seed });
       try {
         new Comparison(world).play(300);

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { FROZEN_CLOCK } from "@etcd-ts/base";
 import type { KeyValueStore } from "@etcd-ts/mvcc";
 import { ServerMetrics } from "../metrics/server-metrics.ts";
 import { Compactions, DEFAULT_COMPACTION_PACE } from "./compactions.ts";
@@ -17,7 +18,7 @@ function pauseMs(compactionsScheduled: number, areWritesWaiting: boolean): numbe
     compactionsScheduled,
     compactionsFinished: 0,
   } as unknown as KeyValueStore;
-  const metrics = new ServerMetrics({ nowMs: () => nowMs, unixSeconds: () => 0 });
+  const metrics = new ServerMetrics({ ...FROZEN_CLOCK, nowMs: () => nowMs });
   const compactions = new Compactions(store, {} as Persistence, metrics, DEFAULT_COMPACTION_PACE, () => {});
   compactions.run(0, areWritesWaiting);
   return compactions.nextWakeMs();

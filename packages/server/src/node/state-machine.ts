@@ -320,9 +320,10 @@ export class StateMachine implements ApplierContext {
     const { compactions, checkpoints, nowMs } = this;
     if (compactions.isIdle && !checkpoints.hasWork(nowMs)) return;
     const outer = switchActivity(MAINTENANCE);
+    const areWritesWaiting = Math.max(pendingWrites, this.applier.pending) >= BACKLOG_WRITES;
     // A checkpoint that a removal needs must begin before it.
-    checkpoints.run(nowMs);
-    compactions.run(nowMs, Math.max(pendingWrites, this.applier.pending) >= BACKLOG_WRITES);
+    checkpoints.run(nowMs, areWritesWaiting);
+    compactions.run(nowMs, areWritesWaiting);
     switchActivity(outer);
   }
 

@@ -1,6 +1,6 @@
 /**
  * What a hash needs to know of records that no longer exist: the revision, length and CRC-32C of
- * each, in 20 bytes. CRC-32C is linear, so a hash over the remaining records can take in these
+ * each run of adjacent ones, in 20 bytes. CRC-32C is linear, so a hash over the remaining records can take in these
  * digests at their places, with the same result as if it had read the records.
  */
 
@@ -19,8 +19,18 @@ export interface RecordDigests {
   count: number;
 }
 
-/** Adds the digest of a record with this stored value. It must follow all earlier ones. */
-export function addDigest(digests: RecordDigests, main: number, minor: number, value: Uint8Array): void {
+/**
+ * Adds the digest of a run of records, which must follow all earlier ones. `bytes[start, end)` has
+ * the stored value of the first, and then key and value of each other one.
+ */
+export function addDigest(
+  digests: RecordDigests,
+  main: number,
+  minor: number,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+): void {
   const at = (digests.count++ * WORDS) % CHUNK_WORDS;
   if (at === 0) digests.chunks.push(new Uint32Array(CHUNK_WORDS));
   const chunk = digests.chunks.at(-1)!;
@@ -29,8 +39,8 @@ export function addDigest(digests: RecordDigests, main: number, minor: number, v
   chunk[at] = main / 2 ** 32;
   chunk[at + 1] = main;
   chunk[at + 2] = minor;
-  chunk[at + 3] = crc32cUpdate(crc32cUpdate(0, key, 0, keyBytes), value);
-  chunk[at + 4] = keyBytes + value.length;
+  chunk[at + 3] = crc32cUpdate(crc32cUpdate(0, key, 0, keyBytes), bytes, start, end);
+  chunk[at + 4] = keyBytes + end - start;
 }
 
 /** Reads digests in order. */
@@ -49,7 +59,7 @@ export class DigestCursor {
     return this.main < main || (this.main === main && this.minor < minor);
   }
 
-  /** Continues the checksum `crc` with the record of the next digest, and moves on. */
+  /** Continues the checksum `crc` with the records of the next digest, and moves on. */
   appendTo(crc: number): number {
     assert(this.position < this.digests.count, "a digest is left");
     const word = this.position++ * WORDS;
