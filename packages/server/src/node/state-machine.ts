@@ -53,7 +53,7 @@ const APPLY_SLICE_MIN = 64;
 const APPLY_SLICE_MAX = 4096;
 
 /** With this many unfinished writes, a member is short of time. */
-const BACKLOG_WRITES = 500;
+const BACKLOG_WRITES = 128;
 
 const MAINTENANCE = { path: "compaction or index checkpoint" };
 
