@@ -11,7 +11,15 @@ import { describeFailure } from "./storage-failure.ts";
 
 const port = parentPort!;
 const { path, pageBytes } = workerData as ReaderWorkerData;
+/**
+ * While fetches arrive, the member is busy, and needs the processor and the disk for its clients.
+ * A long job then pauses after each slice for as long as the slice took, up to this limit.
+ */
+const PAUSE_MS_MAX = 50;
+const BUSY_FOR_MS = 100;
 let scheduled = false;
+let isClosed = false;
+let fetchedAtMs = Number.NEGATIVE_INFINITY;
 
 function post(reply: ReaderThreadReply, transfer: readonly ArrayBuffer[]): void {
   port.postMessage(reply, transfer);
@@ -31,17 +39,23 @@ guarded(() => {
   post({ kind: "opened" }, []);
   const slice = () =>
     guarded(() => {
+      if (isClosed) return;
+      const beganAtMs = performance.now();
       scheduled = reader.work();
-      if (scheduled) setImmediate(slice);
+      if (!scheduled) return;
+      if (beganAtMs - fetchedAtMs > BUSY_FOR_MS) setImmediate(slice);
+      else setTimeout(slice, Math.min(performance.now() - beganAtMs, PAUSE_MS_MAX));
     });
   port.on("message", (request: ReaderThreadRequest) =>
     guarded(() => {
       if (request.kind === "close") {
+        isClosed = true;
         reader.close();
         post({ kind: "closed" }, []);
         port.close();
         return;
       }
+      if (request.kind === "fetch") fetchedAtMs = performance.now();
       reader.handle(request);
       if (!scheduled) setImmediate(slice);
       scheduled = true;
