@@ -37,7 +37,13 @@ export function memoryGroup(megabytes: number) {
           readFileSync(`${path}/memory.${isV1 ? "oom_control" : "events"}`, "utf8"),
         )![1],
       ),
-    remove: () => rmdirSync(path),
+    /** Blocks for up to five seconds, because a killed process leaves its group a moment later. */
+    remove() {
+      const isUsed = () => readFileSync(`${path}/cgroup.procs`, "utf8") !== "";
+      for (let tries = 0; tries < 100 && isUsed(); tries++)
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50);
+      rmdirSync(path);
+    },
   };
 }
 
