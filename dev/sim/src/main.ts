@@ -14,6 +14,8 @@
  *       Runs short scenes of an early election.
  *   leader-changes [--runs N] [--bug NAME]
  *       Changes the leader under calls that are not retried, and checks why any of them fails.
+ *   catch-ups [--runs N] [--bug NAME]
+ *       Lets followers catch up from WALs that have overwritten entries and damage, while leaders change.
  *   recoveries [--runs N] [--bug NAME]
  *       Runs repair, upload and restore under pairs of faults.
  *   crash-images [--minutes M] [--load NAME] [--stride N] [--part I/N] [--subsets N]
@@ -31,6 +33,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { FaultCounts } from "./cluster/fault-counts.ts";
 import { reportOf } from "./cluster/report.ts";
+import { runCatchUps } from "./cluster/run-catch-ups.ts";
 import { runCluster } from "./cluster/run-cluster.ts";
 import { runFailover } from "./cluster/run-failover.ts";
 import { runLeaderChanges } from "./cluster/run-leader-changes.ts";
@@ -50,6 +53,7 @@ const FLAGS_BY_COMMAND: Readonly<Record<string, readonly string[]>> = {
   crashes: ["seed", "runs", "crashes", "clients", "bug"],
   failovers: ["seed", "runs", "bug"],
   "leader-changes": ["seed", "runs", "bug"],
+  "catch-ups": ["seed", "runs", "bug"],
   recoveries: ["seed", "runs", "bug"],
   "crash-images": ["seed", "minutes", "load", "stride", "part", "subsets", "recoveries", "bug"],
   damage: ["seed", "runs", "database"],
@@ -92,7 +96,10 @@ switch (command) {
     await runFailovers();
     break;
   case "leader-changes":
-    await runChangesOfLeader();
+    await runScenes(runLeaderChanges);
+    break;
+  case "catch-ups":
+    await runScenes(runCatchUps);
     break;
   case "recoveries":
     await runRecoveries();
@@ -149,10 +156,10 @@ function runFailovers(): Promise<void> {
   });
 }
 
-function runChangesOfLeader(): Promise<void> {
+function runScenes(runScene: typeof runLeaderChanges): Promise<void> {
   const bug = oneOf("bug", values.bug, [...PLANTED_BUGS, ...CLUSTER_BUGS]);
   return runSeeds((seed, reached) => {
-    const { faults, counts } = runLeaderChanges(seed, bug);
+    const { faults, counts } = runScene(seed, bug);
     reached.addAll(counts);
     for (const fault of new Set(faults)) console.log(`seed ${seed}: FAULT ${fault}`);
     return faults;

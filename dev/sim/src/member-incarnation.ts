@@ -12,6 +12,7 @@ import { type CheckpointPace, removeCheckpoint, visitChecked } from "@etcd-ts/mv
 import { Message, MessageType } from "@etcd-ts/proto";
 import {
   addMethods,
+  type CatchUpCommand,
   type HostPorts,
   Logins,
   type Member,
@@ -34,6 +35,7 @@ import {
   prepareDataDirectory,
   RecordChunk,
   RecordLoader,
+  readForCatchUp,
   Snapshotter,
 } from "@etcd-ts/storage";
 import type { FaultyDisk } from "@etcd-ts/storage/testing";
@@ -49,6 +51,7 @@ import { CLUSTER_OF_ONE, type ClusterPlace, DIRECTORY, openSimulatedStorage } fr
 
 const HEARTBEAT_MS = 100;
 const PASSWORD_MS_MAX = 10;
+const CATCH_UP_READ_MS_MAX = 10;
 const SNAPSHOTS_MAX = 5;
 const SNAPSHOT_MS_MAX = 20;
 /**
@@ -196,6 +199,7 @@ export class MemberIncarnation {
     return {
       clock,
       log: new SimulatedLog(log.wal, clock, bug, this.host),
+      catchUp: { read: (command) => this.readForCatchUp(log, command) },
       database: new SimulatedDatabase(this.disk, DIRECTORY, storage, clock, random, bug, emit),
       snapshots: { save: (command) => clock.withinOfDisk(SNAPSHOT_MS_MAX, () => this.saveSnapshot(command)) },
       checkpoints: this.checkpoint,
@@ -205,6 +209,21 @@ export class MemberIncarnation {
         throw error;
       },
     };
+  }
+
+  /** The WAL and the leadership can change before the read, and again before its result arrives. */
+  private readForCatchUp({ wal, metadata }: MemberLog, command: CatchUpCommand): void {
+    const { clock, disk } = this;
+    const source = {
+      directory: wal.directory,
+      owner: metadata,
+      segmentSizeBytes: wal.options.segmentSizeBytes,
+    };
+    clock.withinOfDisk(CATCH_UP_READ_MS_MAX, () => {
+      const result = readForCatchUp(disk, source, command);
+      const { follower } = command;
+      clock.within(CATCH_UP_READ_MS_MAX, () => this.emit({ kind: "catch-up-read", follower, result }));
+    });
   }
 
   private saveSnapshot({ index, term, confState, data }: SnapshotCommand): void {

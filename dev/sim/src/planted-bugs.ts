@@ -87,6 +87,10 @@ export type ClusterBug =
   | "votes-twice"
   /** A follower accepts entries without checking the one before them. */
   | "append-unchecked"
+  /** A leader that reads its WAL for a follower takes the first entry that it finds at an index. */
+  | "overwritten-entry-sent"
+  /** A member keeps no segments for an absent one. */
+  | "retention-ignored"
   /** One member sometimes skips an entry. */
   | "entry-skipped"
   /** A leader serves reads without confirming that it still leads. */
@@ -129,6 +133,8 @@ export type ClusterBug =
 export const CLUSTER_BUGS: readonly ClusterBug[] = [
   "votes-twice",
   "append-unchecked",
+  "overwritten-entry-sent",
+  "retention-ignored",
   "entry-skipped",
   "read-without-barrier",
   "lease-extended-once",

@@ -3,7 +3,14 @@
  * before its report arrives.
  */
 
-import { InlineWalWriter, type Wal, type WalBatch, type WalListener, type WalWriter } from "@etcd-ts/storage";
+import {
+  InlineWalWriter,
+  type Wal,
+  type WalBatch,
+  type WalListener,
+  type WalRetention,
+  type WalWriter,
+} from "@etcd-ts/storage";
 import type { IncarnationClock } from "./incarnation-clock.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
 
@@ -46,8 +53,8 @@ export class SimulatedLog implements WalWriter {
     return number;
   }
 
-  release(snapshotIndex: number): void {
-    this.writer.release(snapshotIndex);
+  release(snapshotIndex: number, retention: WalRetention): void {
+    this.writer.release(snapshotIndex, retention);
     this.plan();
   }
 

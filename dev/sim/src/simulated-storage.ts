@@ -27,6 +27,7 @@ const DEFRAGMENTATION_SLICE_BYTES = 16 * 1024;
 /** The settings that describe a member's cluster. */
 export type ClusterPlace = Pick<LogSettings, "name" | "initialCluster" | "joins"> & {
   readonly token?: string;
+  readonly segmentSizeBytes?: number | undefined;
 };
 
 export const CLUSTER_OF_ONE: ClusterPlace = {
@@ -58,7 +59,13 @@ export function openSimulatedStorage(disk: FaultyDisk, place: ClusterPlace): Sim
 
 function openLog(
   disk: FaultyDisk,
-  { name, initialCluster, joins, token = CLUSTER_TOKEN }: ClusterPlace,
+  {
+    name,
+    initialCluster,
+    joins,
+    token = CLUSTER_TOKEN,
+    segmentSizeBytes = WAL_OPTIONS.segmentSizeBytes,
+  }: ClusterPlace,
   opened: OpenedDatabase | undefined,
 ): MemberLog {
   const settings = {
@@ -66,7 +73,7 @@ function openLog(
     initialCluster,
     joins,
     initialClusterToken: token,
-    wal: WAL_OPTIONS,
+    wal: { ...WAL_OPTIONS, segmentSizeBytes },
   };
   return openMemberLog(disk, DIRECTORY, settings, opened);
 }

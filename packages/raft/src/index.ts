@@ -16,7 +16,14 @@ export {
   LOCAL_APPLY_THREAD,
   NONE,
 } from "./message-kinds.ts";
+export { countWithin } from "./storage/entry-size.ts";
 export { MemoryStorage, type StorageError } from "./storage/memory-storage.ts";
-export { type InitialState, type Storage, TERM_COMPACTED, TERM_UNAVAILABLE } from "./storage/storage.ts";
+export {
+  type CompactedEntries,
+  type InitialState,
+  type Storage,
+  TERM_COMPACTED,
+  TERM_UNAVAILABLE,
+} from "./storage/storage.ts";
 export { describeConfState, describeEntry, describeMessage, describeSnapshot } from "./text/describe.ts";
 export type { Progress, ProgressState } from "./tracker/progress.ts";

@@ -47,6 +47,7 @@ export { isAbove as isVersionAbove } from "./membership/version-order.ts";
 export { serverFamilies } from "./metric-families/server-families.ts";
 export { OperationTable } from "./metrics/operation-times.ts";
 export { PeerMetrics, ServerMetrics } from "./metrics/server-metrics.ts";
+export type { CatchUpCommand, CatchUpMode } from "./node/catch-ups.ts";
 export { type Effects, type MemberEvent, newEffects, type SnapshotToSend } from "./node/events.ts";
 export { Member } from "./node/member.ts";
 export type { MemberOptions } from "./node/member-options.ts";

@@ -74,12 +74,6 @@ export const READ_PAUSE_MS = 3000;
  */
 export const ENTRIES_BEHIND = 5000;
 
-/**
- * The leader keeps this much log for lagging followers. Otherwise a member that cannot keep up
- * would hold the whole log in its memory.
- */
-export const LOG_BYTES_FOLLOWED = 64 * 1024 * 1024;
-
 /** Applied entries in memory have no limit in bytes, unless the host sets one (`logBytesOf`). */
 export const LOG_BYTES_RETAINED = Number.POSITIVE_INFINITY;
 

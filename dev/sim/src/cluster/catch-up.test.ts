@@ -2,7 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { IS_LONG } from "@etcd-ts/base/testing";
 import { Message, MessageType } from "@etcd-ts/proto";
+import { runCatchUps } from "./run-catch-ups.ts";
 import { ScriptedCluster } from "./scripted-cluster.ts";
 
 function withStoppedFollower() {
@@ -14,6 +16,24 @@ function withStoppedFollower() {
   for (let i = 0; i < 10; i++) script.until(script.invoke(leader, { kind: "put", key: "k", value: `${i}` }));
   script.pass(1000);
   return { script, leader, follower };
+}
+
+for (let seed = 1; seed <= (IS_LONG ? 20 : 2); seed++) {
+  test(`followers catch up from the WAL while leaders change and segments are damaged, seed ${seed}`, () => {
+    const { faults, counts } = runCatchUps(seed);
+    assert.deepEqual(faults, []);
+    assert.match(counts.describe(), /reads: /);
+  });
+}
+
+for (const [bug, words] of [
+  ["overwritten-entry-sent", /committed entry \d+ has changed/],
+  ["retention-ignored", /a snapshot was sent although all WALs are whole/],
+] as const) {
+  test(`the catch-up simulation catches a planted ${bug}`, () => {
+    const seeds = [1, 2, 3, 4, 5];
+    assert.ok(seeds.some((seed) => words.test(runCatchUps(seed, bug).faults.join())));
+  });
 }
 
 test("reads do not make the leader repeat the entries of a probe", () => {

@@ -5,6 +5,7 @@
 
 import { Entry, ERRORS, type HardState, type Message, MessageType } from "@etcd-ts/proto";
 import type { Member, Proposal } from "@etcd-ts/server";
+import { NO_RETENTION } from "@etcd-ts/storage";
 import type { PlantedBug } from "../planted-bugs.ts";
 
 const SKIPPED_EVERY = 40;
@@ -12,6 +13,7 @@ const SKIPPED_EVERY = 40;
 /** Private parts of a member's raft driver that a planted bug changes. */
 interface DriverParts {
   readonly node: { readonly raft: RaftParts };
+  readonly storage: { append(entries: readonly Entry[]): void };
   readonly appends: { loggedState: HardState; onHardStateLogged(state: HardState): void };
 }
 
@@ -28,7 +30,7 @@ interface RaftParts {
 }
 
 export function plantInClusterMember(bug: PlantedBug | undefined, name: string, member: Member): void {
-  const { node, appends } = member.raft as unknown as DriverParts;
+  const { node, storage, appends } = member.raft as unknown as DriverParts;
   const { raft } = node;
   switch (bug) {
     case "votes-twice": {
@@ -51,6 +53,24 @@ export function plantInClusterMember(bug: PlantedBug | undefined, name: string, 
     }
     case "append-unchecked":
       raft.log.matchTerm = (_term, index) => index <= raft.log.lastIndex();
+      return;
+    case "overwritten-entry-sent": {
+      const { catchUps } = member;
+      const [{ append }, { onRead }] = [storage, catchUps];
+      const first = new Map<number, Entry>();
+      storage.append = (entries) => {
+        for (const entry of entries) if (!first.has(entry.index)) first.set(entry.index, entry);
+        append.call(storage, entries);
+      };
+      catchUps.onRead = (follower, result) => {
+        if (result.kind !== "entries") return onRead.call(catchUps, follower, result);
+        const entries = result.entries.map((entry) => first.get(entry.index) ?? entry);
+        onRead.call(catchUps, follower, { ...result, entries });
+      };
+      return;
+    }
+    case "retention-ignored":
+      Object.defineProperty(member.catchUps, "retention", { value: NO_RETENTION });
       return;
     case "entry-skipped": {
       if (name !== "m1") return;

@@ -23,6 +23,8 @@ export interface ClusterPlan {
   readonly clockJumpMs: number;
   /** Whether databases are damaged and repaired. It is not drawn, so that a seed keeps its run. */
   readonly damages?: boolean;
+  /** The size of WAL segments, if it is not the simulator's usual one. */
+  readonly segmentSizeBytes?: number;
 }
 
 const MEMBERS = [1, 2, 3, 3, 3, 3, 3, 4, 5, 5, 5, 7] as const;
@@ -32,12 +34,13 @@ const APPEND_BYTES_MAX = [300, 4000, 1024 * 1024] as const;
 const USERS = [0, 0, 1, 2] as const;
 /** Longer than most election time-outs. */
 const CLOCK_JUMPS_MS = [0, 0, 0, 1500] as const;
+const CATCH_UP_MODES = ["off", "read", "retain", "retain"] as const;
 const HEARTBEATS_MS = [50, 100, 100] as const;
 
 export function drawPlan(random: Random): ClusterPlan {
   const heartbeatMs = oneOf(HEARTBEATS_MS, random);
   const preVote = random.below(4) > 0;
-  return {
+  const plan = {
     members: oneOf(MEMBERS, random),
     clients: 3 + random.below(4),
     users: oneOf(USERS, random),
@@ -58,6 +61,9 @@ export function drawPlan(random: Random): ClusterPlan {
     clockDrift: random.below(CLOCK_DRIFT_MAX + 1),
     clockJumpMs: oneOf(CLOCK_JUMPS_MS, random),
   };
+  // Another draw would change all later ones, and so the run of every seed.
+  const catchUpMode = CATCH_UP_MODES[plan.settings.snapshotCount % CATCH_UP_MODES.length]!;
+  return { ...plan, settings: { ...plan.settings, catchUpMode } };
 }
 
 export function drawNetworkConditions(random: Random): NetworkConditions {
@@ -81,8 +87,8 @@ export function describePlan({
 }: ClusterPlan): string {
   const { delayMsSpread, losses, duplicates, strays } = conditions;
   const network = `delay ${delayMsSpread} ms, ${losses}/${duplicates}/${strays} ‰ lost/doubled/stray`;
-  const { heartbeatMs, preVote, earlyElection, snapshotCount } = settings;
-  const options = `heartbeat ${heartbeatMs} ms, pre-vote ${preVote}, early election ${earlyElection}, snapshots every ${snapshotCount}`;
+  const { heartbeatMs, preVote, earlyElection, snapshotCount, catchUpMode } = settings;
+  const options = `heartbeat ${heartbeatMs} ms, pre-vote ${preVote}, early election ${earlyElection}, snapshots every ${snapshotCount}, catch-up ${catchUpMode}`;
   return `${members} members, ${clients} clients, ${users} users, ${network}, ${options}, ${valueBytesMax} value bytes`;
 }
 

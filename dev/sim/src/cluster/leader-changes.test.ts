@@ -295,12 +295,12 @@ test("a member whose publication is inside the snapshot that it receives serves 
   const { transfers, raft } = leader.simulated.member!;
   const { begin: beginTransfer } = transfers;
   const committedIndex = raft.committedIndex;
-  transfers.begin = (message) => {
+  transfers.begin = (message, isServedFromWal) => {
     assert.equal(message.type, MessageType.Snap);
     script.scheduler.after(5 * HEARTBEAT_MS, () =>
       leader.simulated.dispatch(() => {
         assert.ok(raft.committedIndex > committedIndex);
-        beginTransfer.call(transfers, message);
+        beginTransfer.call(transfers, message, isServedFromWal);
       }),
     );
   };

@@ -219,6 +219,7 @@ export class ClusterMember {
     const place: MemberPlace = {
       ...own,
       settings: plan.settings,
+      segmentSizeBytes: plan.segmentSizeBytes,
       process: this.process,
       peers,
       onBoot: (member: Member) => {

@@ -17,7 +17,10 @@ import {
 } from "@etcd-ts/base";
 import type { FlagName, Settings } from "../flags/server-flags.ts";
 
-export interface Config extends Readonly<Settings> {}
+export interface Config extends Readonly<Settings> {
+  /** Only the default of `--max-wals` may be exceeded for a lagging member. */
+  readonly isMaxWalsSet?: boolean;
+}
 
 /** Whether the user has set a flag or setting, in any way. */
 export type IsSet = (name: FlagName) => boolean;

@@ -47,7 +47,11 @@ export const MEMBER_FLAGS = {
   "max-snapshots": flag(UINT, 5, "Snapshot files to keep (0: all). Deprecated since 3.6.", {
     warning: "--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.",
   }),
-  "max-wals": flag(UINT, 5, "Files of the write-ahead log to keep (0: all)."),
+  "max-wals": flag(
+    UINT,
+    5,
+    "Files of the write-ahead log to keep (0: all). If unset, more for an absent member.",
+  ),
   "memory-mlock": flag(BOOL, false, "Keep the database's pages in memory.", { since: "3.6", noEffect: MMAP }),
   "quota-backend-bytes": flag(
     INT64,

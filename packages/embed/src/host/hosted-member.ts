@@ -12,7 +12,7 @@ import {
   type MemberRecord,
   type SnapshotPort,
 } from "@etcd-ts/server";
-import { WalThread } from "@etcd-ts/storage";
+import { CatchUpThread, WalThread } from "@etcd-ts/storage";
 import { type Config, effective } from "../config/config.ts";
 import { CheckpointFile } from "./checkpoint-file.ts";
 import { loopClock, type TurnClock } from "./clock.ts";
@@ -58,6 +58,7 @@ export class HostedMember {
   readonly network: PeerNetwork;
   private readonly host: MemberHost;
   private readonly opened: OpenedMember;
+  private readonly catchUpThread: CatchUpThread;
   private readonly published: Promise<void>;
   /** Settles when the last {@link warmValues} has ended. The reader thread does one at a time. */
   private warming: Promise<void> = Promise.resolve();
@@ -71,7 +72,13 @@ export class HostedMember {
     this.host = new MemberHost(opened.loop, { heartbeatMs: options.config.heartbeatInterval, onPublished });
     events.host = this.host;
     this.network = networkOf(opened, this.host, options);
-    this.host.start(portsOf(opened, this.host, this.network, options, () => this.warmValues()));
+    const { wal, memberId: nodeId, clusterId } = opened;
+    const { segmentSizeBytes } = wal.options;
+    const owner = { nodeId, clusterId };
+    this.catchUpThread = new CatchUpThread({ directory: wal.directory, owner, segmentSizeBytes });
+    this.host.start(
+      portsOf(opened, this.host, this.network, this.catchUpThread, options, () => this.warmValues()),
+    );
   }
 
   /**
@@ -111,6 +118,7 @@ export class HostedMember {
   async stop(): Promise<void> {
     await new Promise<void>((resolve) => this.host.stop(resolve));
     this.network.stop();
+    this.catchUpThread.close();
   }
 }
 
@@ -138,6 +146,7 @@ function portsOf(
   opened: OpenedMember,
   host: MemberHost,
   peers: PeerNetwork,
+  catchUpThread: CatchUpThread,
   options: HostedMemberOptions,
   onDatabaseReceived: () => void,
 ): HostPorts {
@@ -149,6 +158,10 @@ function portsOf(
   return {
     clock: loopClock(options.clock),
     log: new WalThread(opened.wal, host, opened.walThread),
+    catchUp: {
+      read: ({ follower, ...read }) =>
+        void catchUpThread.read(read).then((result) => emit({ kind: "catch-up-read", follower, result })),
+    },
     database: new ThreadedDatabase(database, directory, emit, (error) => host.onFailure(error)),
     snapshots: snapshotPort(opened, host, options),
     checkpoints: new CheckpointFile(

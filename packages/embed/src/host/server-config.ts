@@ -16,7 +16,7 @@ import {
 import { CHECKPOINT_PACE } from "@etcd-ts/mvcc";
 import type { JoinedCluster } from "@etcd-ts/peer";
 import { parseInitialCluster } from "@etcd-ts/peer";
-import { type AutoCompactionMode, SKIP_V2_CHECK } from "@etcd-ts/server";
+import { type AutoCompactionMode, type CatchUpMode, SKIP_V2_CHECK } from "@etcd-ts/server";
 import { type Config, compactionRetention, effective } from "../config/config.ts";
 import { TUNING_FLAGS } from "../flags/member-flags.ts";
 import type { MemberConfig } from "./open-member.ts";
@@ -68,9 +68,7 @@ export function memberConfigOf(config: Config, log: Logger, joined: JoinedCluste
     quotaBackendBytes: config.quotaBackendBytes,
     snapshotCount: config.snapshotCount,
     snapshotCatchupEntries: config.snapshotCatchupEntries,
-    // Whoever lowers the flag wants less memory or earlier snapshots.
-    followedBytesMax:
-      config.snapshotCatchupEntries < TUNING_FLAGS["snapshot-catchup-entries"].initial ? 0 : undefined,
+    catchUpMode: catchUpModeOf(config),
     maxWals: config.maxWals,
     maxLearners: config.maxLearners,
     strictReconfigCheck: config.strictReconfigCheck,
@@ -101,6 +99,12 @@ export function memberConfigOf(config: Config, log: Logger, joined: JoinedCluste
     // Not from the clock, which may have been set back. Request ids begin with these numbers.
     random: new SeededRandom(randomInt(SEED_MAX)),
   };
+}
+
+function catchUpModeOf({ snapshotCatchupEntries, maxWals, isMaxWalsSet }: Config): CatchUpMode {
+  // Whoever lowers the flag wants earlier snapshots.
+  if (snapshotCatchupEntries < TUNING_FLAGS["snapshot-catchup-entries"].initial) return "off";
+  return isMaxWalsSet && maxWals > 0 ? "read" : "retain";
 }
 
 function valueBytes({ valuesInMemoryMegabytes }: Config, log: Logger): number {

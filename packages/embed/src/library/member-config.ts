@@ -33,7 +33,7 @@ export function configure(flags: FlagTexts, write: LineWriter | undefined): { co
   if (parsed.kind === "invalid") throw new TypeError(parsed.text);
   const obsolete = Object.keys(flags).find((name) => !isFlagName(name));
   if (obsolete !== undefined) throw new TypeError(`"${obsolete}" is not a flag of this version`);
-  const config = withAdvertisedUrls(set.settings, flags);
+  const config = withAdvertisedUrls({ ...set.settings, isMaxWalsSet: set.isSet("max-wals") }, flags);
   const log = loggerOf(config, flags, write);
   const error = validate(config, (name) => set.isSet(name) || name === "advertise-client-urls", false, log);
   if (error !== undefined) throw new TypeError(error);

@@ -178,7 +178,7 @@ function resolveConfig(
   if (problem !== undefined) return fail(host, fromFile ? earlyLog : log, problem);
   log.info(HERE, "Running: ", { args: redactArguments(host.words) });
   fillDefaults(settings, defaultHost, log);
-  return { kind: "run", config: settings, log };
+  return { kind: "run", config: { ...settings, isMaxWalsSet: isSet("max-wals") }, log };
 }
 
 function fail(host: StartUpHost, log: Logger, reason: string): StartUp {

@@ -8,7 +8,8 @@
  * time for any number of keys and changes.
  *
  * A checkpoint stays valid through compactions up to its revision. Before a removal goes beyond
- * that, a new one is written at once, unless the same has happened within one pause. Removals wait while one is being written.
+ * that, a new one is written at once, unless the same has happened within one pause. Removals
+ * wait while one is being written.
  */
 
 import { assert } from "@etcd-ts/base";

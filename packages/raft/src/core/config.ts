@@ -6,7 +6,7 @@
 import type { Random } from "@etcd-ts/base";
 import { type Logger, SILENT_LOGGER } from "../logger.ts";
 import { isLocalTarget, NONE } from "../message-kinds.ts";
-import type { Storage } from "../storage/storage.ts";
+import type { CompactedEntries, Storage } from "../storage/storage.ts";
 
 /**
  * How a leader confirms that it still leads before it serves a linearizable read: it asks a
@@ -41,6 +41,8 @@ export interface RaftConfig {
    * heartbeat response, and every linearizable read causes one.
    */
   readonly emptyRepeatedProbes?: boolean;
+  /** Default: a follower that needs a compacted entry gets a snapshot, as upstream. */
+  readonly compactedEntries?: CompactedEntries | undefined;
   /** Size limit of the entries in one append. 0: one entry each. Default: no limit. */
   readonly messageBytesMax?: number;
   /**
@@ -68,7 +70,8 @@ export interface RaftConfig {
   readonly logger?: Logger;
 }
 
-export type CheckedConfig = Required<RaftConfig>;
+export type CheckedConfig = Required<Omit<RaftConfig, "compactedEntries">> &
+  Pick<RaftConfig, "compactedEntries">;
 
 /** Returns the configuration with its defaults. Throws if it is invalid. */
 export function checkConfig(config: RaftConfig): CheckedConfig {

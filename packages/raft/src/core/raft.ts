@@ -29,6 +29,7 @@ import { RaftLog } from "../log/raft-log.ts";
 import { type Logger, panic } from "../logger.ts";
 import { CAMPAIGN_TRANSFER, isVoteMessage, NONE } from "../message-kinds.ts";
 import { encodedSizeOf, payloadSizeOf } from "../storage/entry-size.ts";
+import { TERM_COMPACTED } from "../storage/storage.ts";
 import { describeConfChange, describeConfState, describeMessageType } from "../text/describe.ts";
 import {
   type Configuration,
@@ -933,7 +934,9 @@ export class Raft {
     const hint = `(rejected, hint: (index ${rejectHint}, term ${logTerm}))`;
     this.logger.debug(`${this.name} received MsgAppResp${hint} from ${from} for index ${index}`);
     const probe = logTerm > 0 ? this.log.findConflictByTerm(rejectHint, logTerm) : rejectHint;
-    const isDecreased = progress.maybeDecreaseTo(index, probe);
+    // Without its terms at hand, the leader would go back one entry and one disk read at a time.
+    const isCompacted = this.config.compactedEntries !== undefined && this.log.term(probe) === TERM_COMPACTED;
+    const isDecreased = progress.maybeDecreaseTo(index, isCompacted ? progress.match : probe);
     if (!isDecreased) return;
     this.logger.debug(`${this.name} decreased progress of ${from} to [${progress.describe()}]`);
     if (progress.state === "StateReplicate") progress.becomeProbe();
@@ -956,9 +959,7 @@ export class Raft {
       this.sendAppend(progress);
     }
     if (self) return;
-    // The window may have capacity for several appends, since the size of each is limited.
-    let hasSent = true;
-    while (hasSent) hasSent = this.maybeSendAppend(progress, false);
+    this.fillWindow(progress);
     if (progress.id === this.leadTransferee && progress.match === this.log.lastIndex()) {
       const to = progress.id.toString(16);
       this.logger.info(`${this.name} sent MsgTimeoutNow to ${to} after received MsgAppResp`);
@@ -1074,7 +1075,7 @@ export class Raft {
     const { log } = this;
     const previous = progress.next - 1;
     const logTerm = log.term(previous);
-    if (logTerm < 0) return this.maybeSendSnapshot(progress);
+    if (logTerm < 0) return this.maybeSendCompacted(progress);
     let entries: readonly Entry[] | undefined = NO_ENTRIES;
     // With a full window, the append goes without entries. Only responses free the window, so if
     // all appends in flight were lost, nothing would be sent again and the follower would stall
@@ -1092,8 +1093,44 @@ export class Raft {
   /** Probes again whether the logs match before `progress.next`. The follower stays paused. */
   private repeatProbe(progress: Progress): void {
     const logTerm = this.log.term(progress.next - 1);
-    if (logTerm < 0) this.maybeSendSnapshot(progress);
+    if (logTerm < 0) this.maybeSendCompacted(progress);
     else this.sendEntries(progress, logTerm, NO_ENTRIES);
+  }
+
+  /** Serves a follower whose next entry is compacted. Returns false if nothing was sent. */
+  private maybeSendCompacted(progress: Progress): boolean {
+    const { compactedEntries, messageBytesMax } = this.config;
+    if (compactedEntries === undefined || !progress.recentActive) return this.maybeSendSnapshot(progress);
+    const previous = progress.next - 1;
+    // Nothing is known of this follower's log. It responds to a probe at index 0 with its commit
+    // index, up to which all logs match.
+    const isFirstProbe = previous === 0 && progress.state === "StateProbe";
+    const found = isFirstProbe
+      ? { term: 0, entries: NO_ENTRIES }
+      : compactedEntries.after(progress.id, previous, messageBytesMax);
+    if (found === "reading") return false;
+    if (found === "unavailable") return this.maybeSendSnapshot(progress);
+    const isWindowFull = () =>
+      progress.inflights.full() || progress.inflights.count >= compactedEntries.inflightMessagesMax;
+    this.sendEntries(
+      progress,
+      found.term,
+      progress.appendPaused || isWindowFull() ? NO_ENTRIES : found.entries,
+    );
+    progress.appendPaused = progress.state === "StateProbe" || isWindowFull();
+    return true;
+  }
+
+  /** Continues with a follower that has waited for compacted entries. */
+  resumeAppends(id: bigint): void {
+    const progress = this.tracker.progressOf(id);
+    if (this.state === "StateLeader" && progress !== undefined) this.fillWindow(progress);
+  }
+
+  /** The window may have capacity for several appends, since the size of each is limited. */
+  private fillWindow(progress: Progress): void {
+    let hasSent = true;
+    while (hasSent) hasSent = this.maybeSendAppend(progress, false);
   }
 
   private sendEntries(progress: Progress, logTerm: number, entries: readonly Entry[]): void {

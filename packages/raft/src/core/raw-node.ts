@@ -186,6 +186,11 @@ export class RawNode {
     this.raft.step(message);
   }
 
+  /** Call when `CompactedEntries` has finished a read for `id`. */
+  resumeAppends(id: bigint): void {
+    this.raft.resumeAppends(id);
+  }
+
   transferLeader(to: bigint): void {
     this.raft.step(new Message(MessageType.TransferLeader, NONE, to));
   }

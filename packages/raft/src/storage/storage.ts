@@ -33,3 +33,21 @@ export interface Storage {
   /** A snapshot for a follower. Undefined while it is being made: raft retries later. */
   snapshot(): Snapshot | undefined;
 }
+
+/**
+ * Entries that `Storage` has compacted, and that its owner can still read from a disk. With them a
+ * leader serves a follower that would otherwise need a snapshot. All of them are committed.
+ */
+export interface CompactedEntries {
+  /** Limit on the number of unacknowledged appends to a follower that is served from here. */
+  readonly inflightMessagesMax: number;
+  /**
+   * Returns the term at `index` and the entries after it, up to `bytesMax` but at least one. Raft
+   * sends a snapshot after `unavailable`. After `reading`, it waits for `RawNode.resumeAppends`.
+   */
+  after(
+    follower: bigint,
+    index: number,
+    bytesMax: number,
+  ): { readonly term: number; readonly entries: readonly Entry[] } | "reading" | "unavailable";
+}

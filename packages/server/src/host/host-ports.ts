@@ -14,11 +14,13 @@ import type { SnapshotCommand } from "../disk/log-records.ts";
 import type { StorageCommand } from "../disk/storage-jobs.ts";
 import type { PeerCall } from "../leader/peer-calls.ts";
 import type { MemberRecord } from "../membership/member-record.ts";
+import type { CatchUpCommand } from "../node/catch-ups.ts";
 import type { SnapshotToSend } from "../node/events.ts";
 
 export interface HostPorts {
   readonly clock: HostClock;
   readonly log: WalWriter;
+  readonly catchUp: CatchUpPort;
   readonly database: DatabasePort;
   readonly snapshots: SnapshotPort;
   readonly checkpoints: CheckpointPort;
@@ -43,6 +45,11 @@ export interface HostClock {
   every(intervalMs: number, run: () => void): HostTimer;
   /** Runs `run` when everything that has already arrived is handled. */
   soon(run: () => void): void;
+}
+
+export interface CatchUpPort {
+  /** Reads the WAL. Exactly one event `catch-up-read` reports the outcome. */
+  read(command: CatchUpCommand): void;
 }
 
 export interface DatabasePort {

@@ -57,6 +57,7 @@ class Fixture {
         execute: none,
         close: (then) => then(),
       },
+      catchUp: { read: none },
       snapshots: { save: none },
       checkpoints: { execute: none, close: (_last, _when, then) => then() },
       peers: { follow: none, send: none, sendSnapshot: none, callPeer: none },

@@ -112,7 +112,8 @@ export class MemberHost implements WalListener {
 
   onSynced(upTo: number): void {
     const { sequence, snapshotIndex } = this.appends.takeSynced(upTo);
-    if (snapshotIndex > 0 && this.isRunning) this.ports.log.release(snapshotIndex);
+    if (snapshotIndex > 0 && this.isRunning)
+      this.ports.log.release(snapshotIndex, this.member.catchUps.retention);
     if (sequence > 0) this.emit({ kind: "log-synced", sequence });
   }
 
@@ -145,6 +146,8 @@ export class MemberHost implements WalListener {
       for (const snapshot of effects.snapshots.splice(0)) ports.snapshots.save(snapshot);
     if (effects.snapshotsToSend.length > 0)
       for (const snapshot of effects.snapshotsToSend.splice(0)) ports.peers.sendSnapshot(snapshot);
+    if (effects.catchUpReads.length > 0)
+      for (const command of effects.catchUpReads.splice(0)) ports.catchUp.read(command);
     if (effects.peerCalls.length > 0)
       for (const call of effects.peerCalls.splice(0)) ports.peers.callPeer(call);
     if (effects.commands.length > 0)

@@ -184,7 +184,7 @@ export class MemberLogger {
     this.logger.info(HERE, "applied snapshot", snapshotFields(incoming, index, index));
   }
 
-  /** The log in memory now begins after `index`. A follower that needs more gets a snapshot. */
+  /** The log in memory now begins after `index`. */
   logTrimmed(index: number): void {
     this.logger.debug(HERE, "compacted Raft logs", { "compact-index": index });
   }
@@ -293,6 +293,34 @@ export class MemberLogger {
       took: formatMilliseconds(tookMs),
       "expected-duration": formatMilliseconds(expectedMs),
     });
+  }
+
+  // ---- followers that catch up from the WAL -----------------------------------------------------
+
+  catchingUp(follower: bigint, index: number, lagEntries: number): void {
+    this.logger.info(HERE, "sending entries from the WAL to a lagging follower", {
+      "remote-peer-id": hex(follower),
+      index,
+      "lag-entries": lagEntries,
+    });
+  }
+
+  caughtUp(follower: bigint, entries: number, tookMs: number): void {
+    this.logger.info(HERE, "follower has caught up from the WAL", {
+      "remote-peer-id": hex(follower),
+      entries,
+      took: formatMilliseconds(tookMs),
+    });
+  }
+
+  catchUpImpossible(follower: bigint, index: number, reason: string, isFailure: boolean): void {
+    const fields = { "remote-peer-id": hex(follower), index };
+    if (isFailure)
+      this.logger.warn(HERE, "failed to read the WAL for a lagging follower; sending a snapshot", {
+        ...fields,
+        error: reason,
+      });
+    else this.logger.info(HERE, "lagging follower needs a snapshot", { ...fields, reason });
   }
 
   // ---- leadership -------------------------------------------------------------------------------

@@ -39,6 +39,7 @@ export function serverFamilies(source: ServerFamiliesSource): Family[] {
     ...raftFamilies(member, metrics),
     ...requestFamilies(metrics),
     ...writeFamilies(metrics, member.isLeader),
+    ...catchUpFamilies(member),
     ...memberFamilies(member),
     ...storeFamilies(member),
     ...diskFamilies(metrics, status, member.openDatabaseReaders),
@@ -281,5 +282,27 @@ function followerFamilies(followers: readonly FollowerTimes[], lastIndex: number
       "For how long the follower has lacked an entry.",
       (follower) => follower.lagMs(nowMs) / 1000,
     ),
+  ];
+}
+
+/** Only this server has these metrics. `etcd_server_follower_lag_entries` shows the distance. */
+function catchUpFamilies({ catchUps, metrics, isLeader }: Member): Family[] {
+  const samples = metrics.writes.followers.flatMap(({ position: { id } }) =>
+    ["wal", "snapshot"].map((source): Sample => {
+      const labels: Sample["labels"] = [
+        ["To", hex(id)],
+        ["source", source],
+      ];
+      return { labels, value: Number(catchUps.sourceOf(id) === source) };
+    }),
+  );
+  const help = "Whether the follower is catching up from this source.";
+  return [
+    counter(
+      "etcd_server_catch_up_read_failures_total",
+      "Reads for a lagging follower that found the WAL damaged, incomplete or unreadable.",
+      metrics.catchUpReadFailures,
+    ),
+    ...(isLeader ? [labelled("etcd_server_follower_catching_up", "gauge", help, samples)] : []),
   ];
 }

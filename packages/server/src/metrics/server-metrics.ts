@@ -97,6 +97,7 @@ export class ServerMetrics {
   slowReadIndexes = 0;
   heartbeatSendFailures = 0;
   snapshotAppliesInFlight = 0;
+  catchUpReadFailures = 0;
   learnerPromotions = 0;
   readonly learnerPromotionFailures = new Map<string, number>();
   /**

@@ -10,6 +10,7 @@
 import type { CheckpointCommand, ReadyIndex } from "@etcd-ts/mvcc";
 import type { Message } from "@etcd-ts/proto";
 import type {
+  CatchUpResult,
   CommitBatch,
   CommitReport,
   CommittedRoot,
@@ -22,6 +23,7 @@ import type {
 import type { LogAppend, SnapshotCommand } from "../disk/log-records.ts";
 import type { StorageCommand } from "../disk/storage-jobs.ts";
 import type { PeerCall, PeerResponse } from "../leader/peer-calls.ts";
+import type { CatchUpCommand } from "./catch-ups.ts";
 
 export type MemberEvent =
   /**
@@ -33,6 +35,7 @@ export type MemberEvent =
   | { readonly kind: "tick" }
   /** The log is durable up to and including this append. */
   | { readonly kind: "log-synced"; readonly sequence: number }
+  | { readonly kind: "catch-up-read"; readonly follower: bigint; readonly result: CatchUpResult }
   | { readonly kind: "backend-committed"; readonly report: CommitReport }
   | { readonly kind: "pages"; readonly fetch: number; readonly nodes: readonly PageNode[] }
   /** A defragmented file has replaced the database's file. */
@@ -77,6 +80,7 @@ export interface Effects {
   readonly appends: LogAppend[];
   readonly messages: Message[];
   readonly snapshotsToSend: SnapshotToSend[];
+  readonly catchUpReads: CatchUpCommand[];
   readonly peerCalls: PeerCall[];
   commit: CommitBatch | undefined;
   fetch: PageFetch | undefined;
@@ -98,6 +102,7 @@ export function newEffects(): Effects {
     appends: [],
     messages: [],
     snapshotsToSend: [],
+    catchUpReads: [],
     peerCalls: [],
     commit: undefined,
     fetch: undefined,

@@ -8,6 +8,7 @@ import type { BatchPace } from "../disk/persistence.ts";
 import type { AutoCompactionMode } from "../leader/auto-compaction.ts";
 import type { SlowRequests } from "../log/slow-requests.ts";
 import type { ClientMemory } from "../read/read-admission.ts";
+import type { CatchUpMode } from "./catch-ups.ts";
 
 export interface MemberOptions {
   readonly clusterId: bigint;
@@ -39,8 +40,8 @@ export interface MemberOptions {
   readonly uncommittedBytesMax?: number;
   /** At most this many bytes of applied entries stay in memory. Default: no limit. */
   readonly logBytesMax?: number;
-  /** Lagging followers may keep this many bytes in the log. Default: `LOG_BYTES_FOLLOWED`. */
-  readonly followedBytesMax?: number | undefined;
+  /** Whether lagging followers are served from the WAL. Default: `off`. */
+  readonly catchUpMode?: CatchUpMode;
   /** The memory of all connections, for which large reads wait. Default: no limit. */
   readonly clientMemory?: ClientMemory;
   /** `--compaction-batch-limit` and `--compaction-sleep-interval`. */

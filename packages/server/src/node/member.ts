@@ -25,10 +25,10 @@ import {
   type Message,
   type Status,
 } from "@etcd-ts/proto";
-import type { Logger as RaftLogger, ReadState } from "@etcd-ts/raft";
+import type { CompactedEntries, Logger as RaftLogger, ReadState } from "@etcd-ts/raft";
 import type { Backend, FetchIds } from "@etcd-ts/storage";
 import type { AlarmStore } from "../alarm/alarm-store.ts";
-import { reportedQuota } from "../apply/quota.ts";
+import { effectiveQuota, reportedQuota } from "../apply/quota.ts";
 import type { Headers } from "../apply/responses.ts";
 import { settleWithError } from "../apply/settle.ts";
 import type { AuthStore } from "../auth/auth-store.ts";
@@ -56,6 +56,7 @@ import { RequestIds } from "../proposal/request-ids.ts";
 import type { Read } from "../read/read.ts";
 import { ReadPath } from "../read/read-path.ts";
 import { WatchHub } from "../watch/watch-hub.ts";
+import { CatchUps } from "./catch-ups.ts";
 import { type Effects, newEffects, type ReceivedDatabase } from "./events.ts";
 import type { MemberOptions } from "./member-options.ts";
 import { Publication } from "./publication.ts";
@@ -126,6 +127,8 @@ export class Member implements RaftSink, StateContext {
   readonly peerCalls = new PeerCalls((call) => this.effects.peerCalls.push(call));
   readonly reachable = new ReachableMembers();
   readonly transfers: SnapshotTransfers;
+  readonly catchUps: CatchUps;
+  readonly compactedEntries: CompactedEntries | undefined;
   readonly publication: Publication;
   readonly heartbeats: ContentionDetector;
   readonly elections: ElectionPolicy;
@@ -161,6 +164,9 @@ export class Member implements RaftSink, StateContext {
     const start = { ...snapshot, snapshotIndexMin: parts.snapshotIndexMin };
     this.state = new StateMachine(options, parts.state, start, this);
     this.metrics.authRevision = () => this.state.auth.revision;
+    const { catchUpMode = "off", quotaBackendBytes } = options;
+    this.catchUps = new CatchUps(this, catchUpMode, effectiveQuota(quotaBackendBytes));
+    this.compactedEntries = catchUpMode === "off" ? undefined : this.catchUps;
     this.raft = new RaftDriver(parts.raft, this);
     this.writes = new WritePath(this, this.electionMs);
     this.reads = new ReadPath(this);
@@ -442,7 +448,8 @@ export class Member implements RaftSink, StateContext {
   }
 
   onSnapshotWanted(message: Message): void {
-    this.transfers.begin(message);
+    const isServedFromWal = this.catchUps.onSnapshot(message.to, message.snapshot!.metadata.index);
+    this.transfers.begin(message, isServedFromWal);
   }
 
   onSnapshotStored(snapshot: SnapshotRecord): void {

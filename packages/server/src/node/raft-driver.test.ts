@@ -30,7 +30,7 @@ function restarted(
   effects = noEffects(),
   data?: Uint8Array,
   memberLogger = new MemberLogger(NO_LOG, 1n, 1n),
-  limits: { logBytesMax?: number; followedBytesMax?: number } = {},
+  limits: { logBytesMax?: number } = {},
 ): RaftDriver {
   const sink: RaftSink = {
     nowMs: 0,
@@ -101,26 +101,6 @@ test("the log is trimmed by size, but keeps all entries after a snapshot in tran
     return ENTRIES + 1 - mock.calls[0]!.arguments[0];
   };
   assert.deepEqual([Number.POSITIVE_INFINITY, ENTRIES - 4, ENTRIES - 49].map(keptEntries), [3, 5, 50]);
-});
-
-test("the leader keeps the entries that an active follower lacks, up to a size", (t) => {
-  const trimmedTo = (followedBytesMax: number) => {
-    const effects = noEffects();
-    const logger = new MemberLogger(NO_LOG, 1n, 1n);
-    const { mock } = t.mock.method(logger, "logTrimmed");
-    const driver = restarted(effects, new Uint8Array(10), logger, { followedBytesMax });
-    driver.pump();
-    driver.onApplied(ENTRIES + 1);
-    driver.campaign();
-    for (const type of [MessageType.PreVoteResp, MessageType.VoteResp, MessageType.HeartbeatResp]) {
-      driver.pump();
-      for (const { sequence } of effects.appends.splice(0)) driver.onSynced(sequence);
-      driver.step(from(2n, type, { term: 2 }));
-    }
-    driver.trimLog(ENTRIES + 1, Number.POSITIVE_INFINITY, false, () => VOTERS);
-    return mock.calls[0]?.arguments[0];
-  };
-  assert.deepEqual([10 * ENTRIES, 0].map(trimmedTo), [undefined, ENTRIES + 1 - 10]);
 });
 
 test("a late local snapshot is not recorded after a newer one from the leader", () => {

@@ -22,19 +22,23 @@ import {
   type Snapshot,
 } from "@etcd-ts/proto";
 import {
+  type CompactedEntries,
   MemoryStorage,
+  type Progress,
   type Logger as RaftLogger,
   type Status as RaftStatus,
   RawNode,
   type ReadState,
 } from "@etcd-ts/raft";
+import type { WalPosition } from "@etcd-ts/storage";
 
 export type { RaftStatus };
 
 import type { SnapshotRecord } from "../disk/log-records.ts";
-import { LOG_BYTES_FOLLOWED, LOG_BYTES_RETAINED } from "../limits.ts";
+import { LOG_BYTES_RETAINED } from "../limits.ts";
 import type { MemberLogger } from "../log/member-logger.ts";
 import type { WriteTimes } from "../metrics/write-times.ts";
+import { AcknowledgementPace } from "./acknowledgement-pace.ts";
 import type { Effects } from "./events.ts";
 import { LogAppends } from "./log-appends.ts";
 import { messageError } from "./received-message.ts";
@@ -64,8 +68,6 @@ export interface RaftStart {
   readonly snapshotCatchupEntries: number;
   /** At most this many bytes of applied entries stay in memory. Default: no limit. */
   readonly logBytesMax?: number | undefined;
-  /** Lagging followers may keep this many bytes in the log. Default: `LOG_BYTES_FOLLOWED`. */
-  readonly followedBytesMax?: number | undefined;
   readonly hardState: HardState;
   /**
    * Index and term before the first entry; index 0 if nothing precedes it. The configuration is
@@ -84,6 +86,8 @@ export interface RaftSink {
   readonly effects: Effects;
   readonly metrics: { readonly writes: WriteTimes };
   readonly memberLogger: MemberLogger;
+  /** Undefined if followers do not catch up from the WAL. */
+  readonly compactedEntries?: CompactedEntries | undefined;
   onCommittedEntries(entries: readonly Entry[]): void;
   onReadState(state: ReadState): void;
   /** Called with proposals that another member has forwarded to this one. `term` may be 0. */
@@ -109,7 +113,7 @@ export class RaftDriver {
   private readonly memberId: bigint;
   private readonly snapshotCatchupEntries: number;
   private readonly logBytesMax: number;
-  private readonly followedBytesMax: number;
+  private readonly pace: AcknowledgementPace;
   private readonly sink: RaftSink;
   private readonly appends: LogAppends;
   /** Entries that were passed on to be applied, in order. `index` is the last one of each group. */
@@ -127,7 +131,10 @@ export class RaftDriver {
     this.memberId = start.memberId;
     this.snapshotCatchupEntries = start.snapshotCatchupEntries;
     this.logBytesMax = start.logBytesMax ?? LOG_BYTES_RETAINED;
-    this.followedBytesMax = start.followedBytesMax ?? LOG_BYTES_FOLLOWED;
+    const { compactedEntries } = sink;
+    this.pace = new AcknowledgementPace(
+      compactedEntries === undefined ? Number.POSITIVE_INFINITY : start.snapshotCatchupEntries,
+    );
     this.sink = sink;
     this.storage = storageOf(start);
     this.node = new RawNode({
@@ -141,6 +148,7 @@ export class RaftDriver {
       inflightMessagesMax: INFLIGHT_MESSAGES_MAX,
       checkQuorum: true,
       emptyRepeatedProbes: true,
+      compactedEntries,
       preVote: start.preVote,
       applied: start.snapshot.index,
       logger: sink.raftLogger,
@@ -189,6 +197,17 @@ export class RaftDriver {
 
   get committedIndex(): number {
     return this.node.raft.log.committed;
+  }
+
+  /** The entry before the first one in memory. */
+  get compacted(): WalPosition {
+    const index = this.storage.firstIndex() - 1;
+    return { index, term: this.storage.term(index) };
+  }
+
+  /** Undefined unless this member leads, and the other one is in its configuration. */
+  progressOf(member: bigint): Readonly<Progress> | undefined {
+    return this.isLeader ? this.node.raft.tracker.progressOf(member) : undefined;
   }
 
   logEndsAt(term: number, index: number): boolean {
@@ -321,7 +340,9 @@ export class RaftDriver {
     if (message.type === MessageType.Prop) return this.sink.onForwarded(message.entries, message.term);
     this.recordResponse(message);
     this.node.step(message);
-    if (message.from === this.leader) this.leaderHeardAtMs = this.sink.nowMs;
+    if (message.from !== this.leader) return;
+    this.leaderHeardAtMs = this.sink.nowMs;
+    if (message.type === MessageType.App) this.pace.onAppend(message);
   }
 
   private recordResponse({ type, term, from }: Message): void {
@@ -337,6 +358,10 @@ export class RaftDriver {
 
   reportSnapshot(to: bigint, failed: boolean): void {
     this.node.reportSnapshot(to, failed);
+  }
+
+  resumeAppends(member: bigint): void {
+    this.node.resumeAppends(member);
   }
 
   readIndex(context: Uint8Array): void {
@@ -384,6 +409,8 @@ export class RaftDriver {
     while (this.applying.length > 0 && this.applying[0]!.index <= index) {
       for (const response of this.applying.shift()!.message.responses) this.deliver(response);
     }
+    const acknowledgement = this.pace.takeApplied(index);
+    if (acknowledgement !== undefined) this.send(acknowledgement);
   }
 
   /** Writes the commit index when the member stops cleanly. */
@@ -411,13 +438,14 @@ export class RaftDriver {
     const rejection = this.storage.applySnapshot(snapshot);
     // failpoint: raftAfterApplySnap
     assert(rejection === undefined, "a leader's snapshot is newer than the log");
+    this.pace.onSnapshot();
     this.sink.onSnapshotStored(snapshot.metadata);
   }
 
   /**
-   * Removes old entries from memory that no follower needs, from time to time. Entries after
-   * `neededIndex` stay while memory allows it. A follower that needs removed entries gets a
-   * snapshot at the applied index or later; `confState` returns the configuration for it.
+   * Removes old entries from memory, from time to time. Entries after `neededIndex` stay. A follower
+   * that needs removed entries gets them from the WAL, or else a snapshot at the applied index or
+   * later; `confState` returns the configuration for it.
    */
   trimLog(appliedIndex: number, neededIndex: number, isAlone: boolean, confState: () => ConfState): void {
     const target = Math.max(
@@ -439,28 +467,17 @@ export class RaftDriver {
     const step = Math.min(kept, TRIM_ENTRIES_MAX);
     // Raft still reads committed entries until it knows that all of them are applied.
     const most = Math.min(appliedIndex - kept, neededIndex, this.node.raft.log.applied);
-    const firstIndex = this.storage.firstIndex();
-    if (most - firstIndex < step || (!isLarge && appliedIndex < this.nextTrimIndex)) return 0;
-    const followed = this.followedIndex();
-    const isFollowed =
-      followed < most && this.indexBeyond(this.followedBytesMax, this.storage.lastIndex()) === 0;
-    const target = isFollowed ? followed : most;
+    if (most - this.storage.firstIndex() < step || (!isLarge && appliedIndex < this.nextTrimIndex)) return 0;
     this.nextTrimIndex = appliedIndex + step;
-    return target - firstIndex < step ? 0 : target;
+    return most;
   }
 
-  /**
-   * Returns the index up to which the log has too many bytes. A follower that is catching up may
-   * cost twice the limit. The entries after a snapshot in transfer always stay: without them its
-   * receiver would need another snapshot, and never catch up under load.
-   */
+  /** The index up to which the log has too many bytes. */
   private excessBySize(neededIndex: number): number {
     const { logBytesMax } = this;
     if (this.bytesSinceMeasured < MEASURE_SHARE * logBytesMax) return 0;
     this.bytesSinceMeasured = 0;
-    const { applied } = this.node.raft.log;
-    const unneeded = Math.min(this.indexBeyond(logBytesMax, applied), this.followedIndex());
-    return Math.min(Math.max(unneeded, this.indexBeyond(2 * logBytesMax, applied)), neededIndex);
+    return Math.min(this.indexBeyond(logBytesMax, this.node.raft.log.applied), neededIndex);
   }
 
   /** Counts back from `lastIndex` to the first entry that exceeds `bytes`. 0 if all entries fit. */
@@ -474,20 +491,6 @@ export class RaftDriver {
       if (total > bytes) return entries[i]!.index;
     }
     return 0;
-  }
-
-  /**
-   * The index up to which all active followers have the entries. A follower whose connection breaks
-   * under load can lag by more than the entries that are kept for absent members. It must not need
-   * the whole database for that.
-   */
-  private followedIndex(): number {
-    let followed = Number.POSITIVE_INFINITY;
-    for (const { id, state, recentActive, match } of this.node.status().progress) {
-      const follows = state === "StateReplicate" || (state === "StateProbe" && recentActive);
-      if (id !== this.memberId && follows) followed = Math.min(followed, match);
-    }
-    return followed;
   }
 
   private route(message: Message): void {
@@ -525,8 +528,9 @@ export class RaftDriver {
   }
 
   private deliver(response: Message): void {
-    if (response.to === this.memberId) this.node.step(response);
-    else this.send(response);
+    if (response.to === this.memberId) return void this.node.step(response);
+    const isHeld = this.pace.maybeHold(response, this.node.raft.log.applied);
+    if (!isHeld) this.send(response);
   }
 
   private send(message: Message): void {

@@ -53,11 +53,11 @@ class Fixture {
     this.transfers = new SnapshotTransfers(context);
   }
 
-  invoke(to: bigint, index: number): void {
+  invoke(to: bigint, index: number, isServedFromWal = false): void {
     const message = new Message(MessageType.Snap, to, 1n);
     const confState = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
     message.snapshot = { data: undefined, metadata: { index, term: 2, confState } };
-    this.transfers.begin(message);
+    this.transfers.begin(message, isServedFromWal);
   }
 
   commit(index: number): void {
@@ -90,11 +90,17 @@ test("the log keeps the entries after a snapshot during its transfer, and for 30
   assert.equal(fixture.transfers.neededIndex, Number.POSITIVE_INFINITY);
   fixture.invoke(2n, 50);
   fixture.nowMs = 600_000;
-  assert.equal(fixture.transfers.neededIndex, 100);
+  assert.equal(fixture.transfers.neededIndex, 50);
   fixture.transfers.onEnd(2n);
   fixture.nowMs += 30_000;
-  assert.equal(fixture.transfers.neededIndex, 100);
+  assert.equal(fixture.transfers.neededIndex, 50);
   fixture.nowMs += 1;
+  assert.equal(fixture.transfers.neededIndex, Number.POSITIVE_INFINITY);
+});
+
+test("the log keeps nothing for a snapshot whose later entries the WAL serves", () => {
+  const fixture = new Fixture();
+  fixture.invoke(2n, 50, true);
   assert.equal(fixture.transfers.neededIndex, Number.POSITIVE_INFINITY);
 });
 

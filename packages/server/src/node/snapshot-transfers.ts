@@ -1,7 +1,7 @@
 /**
  * Snapshots on their way to members that lag behind the log. Each one is the committed database,
- * pinned until it has been sent. The log keeps all entries after the snapshot until then and for a
- * while longer, because otherwise the member would need another snapshot at once.
+ * pinned until it has been sent. The member then needs the entries after it. Unless the WAL serves
+ * them, the log in memory keeps them during the transfer and for a while longer.
  */
 
 import { assert } from "@etcd-ts/base";
@@ -21,7 +21,8 @@ export interface TransfersContext {
 interface Transfer {
   /** Undefined until the database is durable up to the required index, and after the end. */
   pinned: PinnedState | undefined;
-  index: number;
+  /** The log in memory keeps the entries after this index. */
+  readonly keptIndex: number;
   endedAtMs: number;
 }
 
@@ -35,11 +36,13 @@ export class SnapshotTransfers {
    * elected again may request a snapshot while the last one is still on its way to the same member.
    * That one is used then, and its end is reported to raft as the end of the new one.
    */
-  begin(message: Message): void {
+  begin(message: Message, isServedFromWal: boolean): void {
     const { state } = this.context;
     const { index } = message.snapshot!.metadata;
     if (this.byMember.get(message.to)?.endedAtMs === Number.POSITIVE_INFINITY) return;
-    const transfer = { pinned: undefined, index, endedAtMs: Number.POSITIVE_INFINITY };
+    // Raft probes at its own index, even if the database is sent at a later one.
+    const keptIndex = isServedFromWal ? Number.POSITIVE_INFINITY : index;
+    const transfer = { pinned: undefined, keptIndex, endedAtMs: Number.POSITIVE_INFINITY };
     this.byMember.set(message.to, transfer);
     state.persistence.whenCommitted(index, () => this.send(message, transfer));
   }
@@ -56,9 +59,9 @@ export class SnapshotTransfers {
   /** The log must keep the entries after this index. Infinity if no snapshot needs any. */
   get neededIndex(): number {
     let needed = Number.POSITIVE_INFINITY;
-    for (const [to, { index, endedAtMs }] of this.byMember) {
+    for (const [to, { keptIndex, endedAtMs }] of this.byMember) {
       if (this.context.nowMs - endedAtMs > CATCH_UP_MS) this.byMember.delete(to);
-      else needed = Math.min(needed, index);
+      else needed = Math.min(needed, keptIndex);
     }
     return needed;
   }
@@ -70,7 +73,6 @@ export class SnapshotTransfers {
     const { index, term, confState, data } = snapshotOf(pinned.contents);
     const { file, transaction, root, highWaterMark } = pinned.root;
     transfer.pinned = pinned;
-    transfer.index = index;
     message.snapshot = { data, metadata: { index, term, confState } };
     const sent = { message, root: { file, transaction, root, highWaterMark } };
     this.context.effects.snapshotsToSend.push(sent);

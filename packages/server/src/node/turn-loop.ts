@@ -39,6 +39,8 @@ export class TurnLoop {
         return this.onTick();
       case "log-synced":
         return this.onLogSynced(event.sequence);
+      case "catch-up-read":
+        return this.after(() => member.catchUps.onRead(event.follower, event.result));
       case "backend-committed":
         return this.after(() => state.onCommitted(event.report));
       case "moved":
@@ -115,6 +117,7 @@ export class TurnLoop {
     member.elections.onTick();
     this.publish();
     member.leaderDuties.onTick();
+    member.catchUps.onTick();
     member.jobs.onTick(nowMs);
     state.layout.onTick(raft.durableAppend);
     member.leaderTransfers.onTick(nowMs, raft.leader, raft.hasGivenUpTransfer);

@@ -23,7 +23,6 @@ export function startMember(
         preVote: settings.preVote,
         snapshotCatchupEntries: settings.snapshotCatchupEntries,
         logBytesMax: settings.logBytesMax,
-        followedBytesMax: settings.followedBytesMax,
         hardState,
         snapshot: { ...snapshot, confState: confStateOf(state.membership.list()) },
         entries,

@@ -8,6 +8,7 @@ import type { Disk } from "../disk/disk.ts";
 import { type LoadedSegment, loadSegment, mustFollow, visitRecords } from "./loaded-segment.ts";
 import { RecordType, WalError } from "./record.ts";
 import { segmentPositionAt } from "./segment-name.ts";
+import { UncommittedEntries } from "./uncommitted-entries.ts";
 import { lastRunOf, listSegments } from "./wal-reader.ts";
 import { decodeWalSnapshot } from "./walpb.ts";
 
@@ -19,10 +20,8 @@ import { decodeWalSnapshot } from "./walpb.ts";
 export function* committedEntries(disk: Disk, directory: string, first: number): Generator<Entry[]> {
   const all = lastRunOf(listSegments(disk, directory));
   const segments = all.slice(Math.max(0, segmentPositionAt(all, first)));
-  /** Consecutive entries that no hard state has committed yet. */
-  let pending: Entry[] = [];
+  let uncommitted = new UncommittedEntries<Entry>();
   let previous: LoadedSegment | undefined;
-  let commit = 0;
   for (const { name } of segments) {
     const file = disk.open(`${directory}/${name}`, "read");
     let segment: LoadedSegment;
@@ -31,7 +30,7 @@ export function* committedEntries(disk: Disk, directory: string, first: number):
     } catch (error) {
       if (!(error instanceof WalError)) throw error;
       previous = undefined;
-      pending = [];
+      uncommitted = new UncommittedEntries();
       continue;
     } finally {
       file.close();
@@ -40,19 +39,10 @@ export function* committedEntries(disk: Disk, directory: string, first: number):
     previous = segment;
     const runs: Entry[][] = [];
     visitRecords(segment, (type, data) => {
-      if (type === RecordType.Entry) {
-        const entry = decodeEntry(data);
-        while (pending.length > 0 && pending.at(-1)!.index >= entry.index) pending.pop();
-        if (pending.at(-1)?.index !== entry.index - 1) pending = [];
-        pending.push(entry);
-      } else if (type === RecordType.Snapshot) {
-        // What a leader's snapshot replaces may never have been committed.
-        const { index, term } = decodeWalSnapshot(data);
-        if (index > commit && !pending.some((entry) => entry.index === index && entry.term === term))
-          pending = [];
-      } else if (type === RecordType.State) {
-        commit = decodeHardState(data).commit;
-        for (const entry of pending.splice(0, commit + 1 - (pending[0]?.index ?? Infinity))) {
+      if (type === RecordType.Entry) uncommitted.add(decodeEntry(data));
+      else if (type === RecordType.Snapshot) uncommitted.onSnapshot(decodeWalSnapshot(data));
+      else if (type === RecordType.State) {
+        for (const entry of uncommitted.commitTo(decodeHardState(data).commit)) {
           if (entry.index < first) continue;
           if (runs.at(-1)?.at(-1)?.index === entry.index - 1) runs.at(-1)!.push(entry);
           else runs.push([entry]);

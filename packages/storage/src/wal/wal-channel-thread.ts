@@ -2,14 +2,16 @@
  * The memory that the loop and the log thread share: at most two jobs on their way, and how many
  * are done. Compared with messages in both directions, this halves time and CPU of a handoff.
  *
- *     words   POSTED (loop)  DONE (thread)  BUFFERS (loop)     each only counts up, modulo 2^32
+ *     words   POSTED (loop)  DONE (thread)  MESSAGES (loop)    each only counts up, modulo 2^32
  *     slots   { buffer, length, release, close, write ms, sync ms } x 2    job n uses slot n mod 2
  *
  * A slot is written before POSTED moves past it, and reused only after DONE has. The atomic
  * counters order the plain writes. The thread writes the two times before DONE moves past the slot.
- * Buffers are registered by a message on a port, before the first job that uses them; BUFFERS
- * counts these messages.
+ * Buffers and retentions are sent as messages on a port, before the first job that uses them;
+ * MESSAGES counts them.
  */
+
+import type { WalRetention } from "./retention.ts";
 
 declare global {
   interface Atomics {
@@ -28,7 +30,7 @@ export const JOBS_ON_THE_WAY_MAX = 2;
 
 const POSTED = 0;
 const DONE = 1;
-const BUFFERS = 2;
+const MESSAGES = 2;
 const WORD_COUNT = 4;
 const SLOT_FIELDS = 6;
 const WRITE_MS = 4;
@@ -43,10 +45,9 @@ export interface Job {
   close: boolean;
 }
 
-export interface BufferMessage {
-  readonly buffer: number;
-  readonly memory: SharedArrayBuffer;
-}
+export type PortMessage =
+  | { readonly buffer: number; readonly memory: SharedArrayBuffer }
+  | { readonly retention: WalRetention };
 
 export class WalChannel {
   private readonly words: Int32Array;
@@ -129,11 +130,11 @@ export class WalChannel {
     return result.async ? result.value : "now";
   }
 
-  countBuffer(): void {
-    Atomics.add(this.words, BUFFERS, 1);
+  countMessage(): void {
+    Atomics.add(this.words, MESSAGES, 1);
   }
 
-  buffersBeyond(seen: number): number {
-    return (Atomics.load(this.words, BUFFERS) - (seen | 0)) | 0;
+  messagesBeyond(seen: number): number {
+    return (Atomics.load(this.words, MESSAGES) - (seen | 0)) | 0;
   }
 }

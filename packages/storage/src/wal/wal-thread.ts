@@ -11,16 +11,17 @@ import { MessageChannel, type MessagePort, type Worker } from "node:worker_threa
 import { assert, startThread, toError } from "@etcd-ts/base";
 import { DiskError } from "../disk/disk.ts";
 import { RealFile } from "../disk/real-disk.ts";
+import { NO_RETENTION, type WalRetention } from "./retention.ts";
 import type { Wal } from "./wal.ts";
 import { WalBatch } from "./wal-batch.ts";
-import { type BufferMessage, JOBS_ON_THE_WAY_MAX, WalChannel } from "./wal-channel-thread.ts";
+import { JOBS_ON_THE_WAY_MAX, type PortMessage, WalChannel } from "./wal-channel-thread.ts";
 import type { WalState } from "./wal-state.ts";
 import type { WalListener, WalWriter } from "./wal-writer.ts";
 
 /** Sent to the thread once, when there is a log. */
 export interface WalWorkerData {
   readonly channel: SharedArrayBuffer;
-  readonly buffers: MessagePort;
+  readonly port: MessagePort;
   readonly state: WalState;
   readonly files: readonly { readonly path: string; readonly descriptor: number }[];
 }
@@ -39,6 +40,7 @@ export class WalThread implements WalWriter {
   synced = 0;
   pendingBytes = 0;
   private readonly channel = new WalChannel();
+  private readonly port: MessagePort;
   private readonly buffers: SharedBuffers;
   private readonly worker: Worker;
   private readonly listener: WalListener;
@@ -52,6 +54,7 @@ export class WalThread implements WalWriter {
   /** Length of the open batch that has been appended. */
   private openEnd = 0;
   private releaseIndex = NO_RELEASE;
+  private retention: WalRetention = NO_RETENTION;
   private closing: (() => void) | undefined;
   private closePosted = false;
   private ended = false;
@@ -70,11 +73,12 @@ export class WalThread implements WalWriter {
     const { state, files } = wal.detach();
     const { port1, port2 } = new MessageChannel();
     this.listener = listener;
-    this.buffers = new SharedBuffers(this.channel, port1);
+    this.port = port1;
+    this.buffers = new SharedBuffers((message) => this.send(message));
     this.batch = new WalBatch(this.buffers);
     const data: WalWorkerData = {
       channel: this.channel.memory,
-      buffers: port2,
+      port: port2,
       state,
       files: files.map((file) => {
         assert(file instanceof RealFile, "the log's thread works on the real disk");
@@ -98,7 +102,8 @@ export class WalThread implements WalWriter {
     return number;
   }
 
-  release(snapshotIndex: number): void {
+  release(snapshotIndex: number, retention: WalRetention): void {
+    this.retention = retention;
     this.releaseIndex = Math.max(this.releaseIndex, snapshotIndex);
     this.pump();
   }
@@ -161,8 +166,14 @@ export class WalThread implements WalWriter {
     this.openEnd = 0;
     this.closePosted = this.closing !== undefined;
     const id = buffer === undefined ? 0 : this.buffers.numberOf(buffer);
+    if (this.releaseIndex !== NO_RELEASE) this.send({ retention: this.retention });
     this.channel.post(number, id, length, this.releaseIndex, this.closePosted);
     this.releaseIndex = NO_RELEASE;
+  }
+
+  private send(message: PortMessage): void {
+    this.port.postMessage(message);
+    this.channel.countMessage();
   }
 
   private await(): void {
@@ -185,14 +196,14 @@ export class WalThread implements WalWriter {
     }
     this.poll();
     this.ended = true;
-    this.buffers.close();
+    this.port.close();
     this.closing!();
   }
 
   private fail(error: Error): void {
     if (this.ended) return;
     this.ended = true;
-    this.buffers.close();
+    this.port.close();
     this.listener.onFailure(error);
     this.closing?.();
   }
@@ -206,10 +217,7 @@ class SharedBuffers {
   private readonly numbered: (Uint8Array | undefined)[] = [];
   private readonly free: Uint8Array[] = [];
 
-  constructor(
-    private readonly channel: WalChannel,
-    private readonly port: MessagePort,
-  ) {}
+  constructor(private readonly send: (message: PortMessage) => void) {}
 
   take(sizeMin: number): Uint8Array {
     // The largest free buffer is taken, because a batch that outgrows its buffer is copied.
@@ -219,8 +227,7 @@ class SharedBuffers {
     const vacant = this.numbered.indexOf(undefined);
     const number = vacant < 0 ? this.numbered.length : vacant;
     this.numbered[number] = buffer;
-    this.port.postMessage({ buffer: number, memory } satisfies BufferMessage);
-    this.channel.countBuffer();
+    this.send({ buffer: number, memory });
     return buffer;
   }
 
@@ -238,9 +245,5 @@ class SharedBuffers {
     const number = this.numbered.indexOf(buffer);
     assert(number >= 0, "a batch lies in a registered buffer");
     return number;
-  }
-
-  close(): void {
-    this.port.close();
   }
 }

@@ -9,8 +9,9 @@ import { parentPort, receiveMessageOnPort } from "node:worker_threads";
 import { loadSystemCalls } from "@etcd-ts/base";
 import { DiskError } from "../disk/disk.ts";
 import { RealDisk } from "../disk/real-disk.ts";
+import { NO_RETENTION } from "./retention.ts";
 import { Wal } from "./wal.ts";
-import { type BufferMessage, type Job, WalChannel } from "./wal-channel-thread.ts";
+import { type Job, type PortMessage, WalChannel } from "./wal-channel-thread.ts";
 import type { WalWorkerData, WalWorkerMessage } from "./wal-thread.ts";
 
 /**
@@ -27,7 +28,8 @@ const job: Job = { buffer: 0, length: 0, release: 0, close: false };
 class LogJobs {
   private readonly channel: WalChannel;
   private readonly buffers: Uint8Array[] = [];
-  private bufferMessages = 0;
+  private retention = NO_RETENTION;
+  private messages = 0;
   private bytesSinceRefill = 0;
   private writtenAtMs = 0;
   private readonly noteWritten = (): void => {
@@ -60,14 +62,15 @@ class LogJobs {
       if (closes) wal.close();
       channel.reportDone(taken);
       if (closes) return;
-      wal.prepare(false);
+      const hasMore = wal.prepare(false);
+      if (hasMore) timeoutMs = IDLE_AFTER_MS;
     }
   }
 
   /** Does the jobs in (taken, upTo]. Returns true if the last of them closes the log. */
   private work(taken: number, upTo: number): boolean {
     const { wal, channel } = this;
-    this.receiveBuffers();
+    this.receiveMessages();
     const beganAtMs = performance.now();
     // failpoint: raftBeforeSave
     let release = -1;
@@ -86,16 +89,17 @@ class LogJobs {
     const endedAtMs = performance.now();
     if (this.writtenAtMs === 0) channel.setTimes(upTo, endedAtMs - beganAtMs, 0);
     else channel.setTimes(upTo, this.writtenAtMs - beganAtMs, endedAtMs - this.writtenAtMs);
-    if (release >= 0) wal.release(release);
+    if (release >= 0) wal.release(release, this.retention);
     // failpoint: raftAfterWALRelease if release >= 0
     return closes;
   }
 
-  private receiveBuffers(): void {
-    for (let count = this.channel.buffersBeyond(this.bufferMessages); count > 0; count--) {
-      const { buffer, memory } = receiveMessageOnPort(this.data.buffers)!.message as BufferMessage;
-      this.buffers[buffer] = new Uint8Array(memory);
-      this.bufferMessages++;
+  private receiveMessages(): void {
+    for (let count = this.channel.messagesBeyond(this.messages); count > 0; count--) {
+      const message = receiveMessageOnPort(this.data.port)!.message as PortMessage;
+      if ("retention" in message) this.retention = message.retention;
+      else this.buffers[message.buffer] = new Uint8Array(message.memory);
+      this.messages++;
     }
   }
 }
@@ -116,7 +120,7 @@ function keepLog(data: WalWorkerData): void {
     if (!(error instanceof DiskError)) throw error;
     post({ kind: "failed", code: error.code, path: error.path, message: `wal: ${error.message}` });
   }
-  data.buffers.close();
+  data.port.close();
   parentPort!.close();
 }
 

@@ -3,6 +3,7 @@ import { describe, test } from "node:test";
 import { EMPTY_CONF_STATE, Entry, EntryType } from "@etcd-ts/proto";
 import { DiskError } from "../disk/disk.ts";
 import { FaultyDisk } from "../testing/faulty-disk.ts";
+import { NO_RETENTION } from "./retention.ts";
 import { Wal } from "./wal.ts";
 import { LOG_START, readWal } from "./wal-reader.ts";
 import type { WalOptions } from "./wal-state.ts";
@@ -65,7 +66,7 @@ describe("the WAL writer", () => {
     const confState = { ...EMPTY_CONF_STATE, voters: [1n] };
     writer.batch.addSnapshot({ index: 30, term: 1, confState });
     writer.append();
-    writer.release(30);
+    writer.release(30, NO_RETENTION);
     assert.equal(disk.list(DIRECTORY).length, before);
     writer.run();
     assert.ok(disk.list(DIRECTORY).length < before);

@@ -8,6 +8,7 @@
 
 import { assert } from "@etcd-ts/base";
 import { DiskError } from "../disk/disk.ts";
+import type { WalRetention } from "./retention.ts";
 import type { Wal } from "./wal.ts";
 import { WalBatch } from "./wal-batch.ts";
 
@@ -20,8 +21,8 @@ export interface WalWriter {
   readonly synced: number;
   /** Appends what was added to `batch` since the last call. Returns its number: 1, 2, 3, … */
   append(): number;
-  /** Segments below this durable snapshot are no longer needed. */
-  release(snapshotIndex: number): void;
+  /** Segments below this durable snapshot are no longer needed, unless `retention` keeps them. */
+  release(snapshotIndex: number, retention: WalRetention): void;
   /** Makes everything appended durable, reports it, and closes the files. */
   close(onClosed: () => void): void;
 }
@@ -37,6 +38,9 @@ export interface WalListener {
   onFailure(error: Error): void;
 }
 
+/** A batch, or a release. */
+type InlineWork = Uint8Array | { readonly snapshotIndex: number; readonly retention: WalRetention };
+
 /**
  * The log on the caller's own thread. What was appended becomes durable at the next `run`, which
  * the simulator calls whenever it wants: one write and one sync for everything that waits.
@@ -46,7 +50,7 @@ export class InlineWalWriter implements WalWriter {
   pendingBytes = 0;
   synced = 0;
   private appended = 0;
-  private waiting: (Uint8Array | number)[] = [];
+  private waiting: InlineWork[] = [];
   private failed = false;
 
   constructor(
@@ -62,8 +66,8 @@ export class InlineWalWriter implements WalWriter {
     return ++this.appended;
   }
 
-  release(snapshotIndex: number): void {
-    this.waiting.push(snapshotIndex);
+  release(snapshotIndex: number, retention: WalRetention): void {
+    this.waiting.push({ snapshotIndex, retention });
   }
 
   close(onClosed: () => void): void {
@@ -96,10 +100,10 @@ export class InlineWalWriter implements WalWriter {
     this.listener.onSynced(upTo);
   }
 
-  private write(work: readonly (Uint8Array | number)[]): void {
-    for (const item of work) if (typeof item !== "number") this.wal.append(item, item.length);
+  private write(work: readonly InlineWork[]): void {
+    for (const item of work) if (item instanceof Uint8Array) this.wal.append(item, item.length);
     this.wal.flush();
-    for (const item of work) if (typeof item === "number") this.wal.release(item);
+    for (const item of work) if ("retention" in item) this.wal.release(item.snapshotIndex, item.retention);
     this.wal.prepare(false);
   }
 }

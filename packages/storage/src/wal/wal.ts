@@ -4,7 +4,7 @@
  *
  *     append(batch)*   frames the records, continues the checksums, writes
  *     flush()          makes everything appended durable; only then may anything depend on it
- *     prepare()        between batches: ends a full segment, writes zeros ahead of the tail
+ *     prepare()        between batches: ends a full segment, removes an old one, writes zeros
  *
  * Invariants:
  * - A record is only reported as durable when its bytes, its segment's name and everything before
@@ -23,6 +23,7 @@ import { decodeEntry, decodeHardState, EMPTY_HARD_STATE, type HardState } from "
 import { type Disk, type DiskFile, parentOf } from "../disk/disk.ts";
 import { Preallocation } from "./preallocation.ts";
 import { chainCrc, RecordType, recordSizeMax, writeRecord } from "./record.ts";
+import { firstRetained, NO_RETENTION, type WalRetention } from "./retention.ts";
 import { createSegment, reopen } from "./segment-file.ts";
 import { type SegmentName, segmentName } from "./segment-name.ts";
 import { BATCH_RECORD_HEADER_BYTES, type WalBatch } from "./wal-batch.ts";
@@ -38,7 +39,7 @@ const NOTHING = new Uint8Array(0);
 export class Wal {
   readonly directory: string;
   private readonly disk: Disk;
-  private readonly options: Required<WalOptions>;
+  readonly options: Required<WalOptions>;
   /** Segments that are open and locked. The last one is growing. */
   private readonly segments: SegmentName[];
   private readonly files: DiskFile[];
@@ -58,6 +59,10 @@ export class Wal {
   private buffered = 0;
   private needsSync = false;
   private readonly ahead: Preallocation;
+  /** Undefined until the first release, before which nothing is removed. */
+  private retention: WalRetention | undefined;
+  /** Whether there may be a segment to remove. */
+  private isPurgeDue = false;
   private failed = false;
 
   constructor(disk: Disk, state: WalState, files: DiskFile[]) {
@@ -176,23 +181,27 @@ export class Wal {
     assert(!this.failed && this.buffered === 0, "a log is prepared between batches");
     this.failed = true;
     if (this.endOffset >= this.options.segmentSizeBytes) this.cut();
+    if (this.isPurgeDue) this.purge(1);
     const more = this.ahead.fill(this.files.at(-1)!, this.endOffset, idle);
     this.failed = false;
-    return more;
+    return more || this.isPurgeDue;
   }
 
   /**
    * Call when a snapshot at `index` is durable, also in this log. Unlocks segments that only hold
-   * earlier records, and removes the oldest files beyond the number to keep.
+   * earlier records, and removes the oldest files beyond the number to keep, except for those
+   * that `retention` keeps. It applies until the next call.
    */
-  release(index: number): void {
+  release(index: number, retention = NO_RETENTION): void {
     assert(!this.failed, "a log that failed is not written");
     this.failed = true;
     let needed = 0;
     while (needed + 1 < this.segments.length && this.segments[needed + 1]!.index < index) needed++;
     for (const file of this.files.splice(0, needed)) file.close();
     this.segments.splice(0, needed);
-    this.purge();
+    this.retention = retention;
+    // Removing all that was kept for a member would stall the writes, so `prepare` does the rest.
+    this.purge(Math.max(needed, 1));
     this.failed = false;
   }
 
@@ -320,18 +329,18 @@ export class Wal {
     this.disk.rename(spare.path, path);
     if (this.options.syncs) this.disk.syncDirectory(this.directory);
     this.files[this.files.length - 1] = reopen(this.disk, spare, path);
+    // The new segment has used space, and every absent member now lags by one more.
+    this.isPurgeDue = this.retention !== undefined;
   }
 
   /**
    * Removes segments, oldest first. Each removal is durable before the next, so a crash leaves no
    * gap. It stops at a segment that is locked by a reader in another process.
    */
-  private purge(): void {
-    const { segmentsMax } = this.options;
-    if (segmentsMax === 0) return;
-    const listed = listSegments(this.disk, this.directory);
-    for (const segment of listed.slice(0, Math.max(0, listed.length - segmentsMax))) {
-      if (segment.sequence >= this.segments[0]!.sequence) return;
+  private purge(countMax: number): void {
+    const removable = this.removableSegments();
+    this.isPurgeDue = false;
+    for (const segment of removable.slice(0, countMax)) {
       const path = `${this.directory}/${segment.name}`;
       const file = this.disk.open(path, "write");
       const isFree = file.tryLock("ofd-write");
@@ -340,6 +349,23 @@ export class Wal {
       if (!isFree) return;
       this.disk.syncDirectory(this.directory);
     }
+    this.isPurgeDue = removable.length > countMax;
+  }
+
+  private removableSegments(): SegmentName[] {
+    const { disk, directory, retention = NO_RETENTION } = this;
+    const { segmentsMax, segmentSizeBytes } = this.options;
+    if (segmentsMax === 0) return [];
+    const listed = listSegments(disk, directory);
+    const excess = Math.max(0, listed.length - segmentsMax);
+    // A follower notices an absence only after some time, so the segments that it had then stay too.
+    const retained = Math.max(0, firstRetained(listed, retention, segmentSizeBytes) - segmentsMax + 1);
+    const isRetained =
+      retained < excess &&
+      disk.availableBytes(directory) >= retention.reservedBytes + segmentsMax * segmentSizeBytes;
+    return listed
+      .slice(0, isRetained ? retained : excess)
+      .filter(({ sequence }) => sequence < this.segments[0]!.sequence);
   }
 
   private sync(file: DiskFile): void {

@@ -1,0 +1,256 @@
+/**
+ * Serves followers that lag behind the log in memory from the leader's WAL, and tells the WAL what
+ * to keep for them. They get ordinary appends, so they can be upstream members.
+ *
+ *     raft ─ after ─> page in memory? ─ no ─> CatchUpCommand .. catch-up-read ─> resumeAppends
+ *                          │ yes                                     │ unavailable, failed
+ *                          └─> append                                └─> snapshot
+ *
+ * Invariants: a follower costs one page, one read in flight, and a window of appends. A page has
+ * only committed entries, so it stays valid in any later term.
+ */
+
+import type { Entry } from "@etcd-ts/proto";
+import { type CompactedEntries, countWithin, type Progress } from "@etcd-ts/raft";
+import {
+  type CatchUpRead,
+  type CatchUpResult,
+  DEFAULT_WAL_OPTIONS,
+  NO_RETENTION,
+  type WalPosition,
+  type WalRetention,
+} from "@etcd-ts/storage";
+import type { MemberLogger } from "../log/member-logger.ts";
+import type { MemberRecord } from "../membership/member-record.ts";
+import type { ReachableMembers } from "./reachable-members.ts";
+
+/**
+ * - `off`: a follower that lags behind the log in memory gets a snapshot, as upstream.
+ * - `read`: it is served from the segments that the WAL has anyway.
+ * - `retain`: the WAL also keeps segments for it.
+ */
+export type CatchUpMode = "off" | "read" | "retain";
+
+/** Completed by the event `catch-up-read`. */
+export interface CatchUpCommand extends CatchUpRead {
+  readonly follower: bigint;
+}
+
+export interface CatchUpContext {
+  readonly id: bigint;
+  readonly nowMs: number;
+  readonly appendBytesMax: number;
+  readonly effects: { readonly catchUpReads: CatchUpCommand[] };
+  readonly memberLogger: MemberLogger;
+  readonly metrics: { catchUpReadFailures: number };
+  readonly backend: { readonly size: number };
+  readonly membership: { list(): readonly MemberRecord[] };
+  readonly reachable: ReachableMembers;
+  readonly raft: {
+    readonly committedIndex: number;
+    readonly compacted: WalPosition;
+    progressOf(member: bigint): Readonly<Progress> | undefined;
+    resumeAppends(member: bigint): void;
+  };
+}
+
+/** The entries after `index`. */
+type Page = Extract<CatchUpResult, { kind: "entries" }> & { readonly index: number };
+
+/** A follower that is being served from the WAL. */
+interface CatchUp {
+  readonly firstIndex: number;
+  readonly beganAtMs: number;
+  page: Page;
+  loggedAtMs: number;
+  usedAtMs: number;
+}
+
+/** A member that this one could not reach. `index` was committed when that was noticed. */
+interface Absence {
+  readonly member: bigint;
+  readonly index: number;
+  readonly beganAtMs: number;
+  /** After its return, a member has as long to catch up as it was away. */
+  expiresAtMs: number;
+}
+
+const APPENDS_PER_PAGE = 4;
+const LOG_INTERVAL_MS = 10_000;
+/** A catch-up ends if its follower has not responded for this long. */
+const SILENCE_MS_MAX = 10_000;
+/**
+ * The entries of this term only add the first members. They do not tell an empty database from a
+ * restored one, so a follower that has no others may have the wrong data.
+ */
+const BOOTSTRAP_TERM = 1;
+const USUAL_WAL_BYTES = DEFAULT_WAL_OPTIONS.segmentsMax * DEFAULT_WAL_OPTIONS.segmentSizeBytes;
+
+export class CatchUps implements CompactedEntries {
+  /** This is far less than the queue of a peer's stream, beyond which messages are dropped. */
+  readonly inflightMessagesMax = 16;
+  private readonly catchUps = new Map<bigint, CatchUp>();
+  private readonly reads = new Map<bigint, CatchUpCommand>();
+  /** For each follower, the index after which the WAL has failed to serve it. */
+  private readonly unavailable = new Map<bigint, number>();
+  /** The index of the last snapshot of each follower that has not caught up since. */
+  private readonly snapshots = new Map<bigint, number>();
+  private absences: Absence[] = [];
+
+  /** `quotaBytes` may be Infinity. */
+  constructor(
+    private readonly context: CatchUpContext,
+    private readonly mode: CatchUpMode,
+    private readonly quotaBytes: number,
+  ) {}
+
+  // ---- serving a follower -----------------------------------------------------------------------
+
+  after(follower: bigint, index: number, bytesMax: number): ReturnType<CompactedEntries["after"]> {
+    const { context } = this;
+    const catchUp = this.catchUps.get(follower);
+    if (catchUp !== undefined) catchUp.usedAtMs = context.nowMs;
+    const page = catchUp?.page;
+    if (page !== undefined && page.index <= index && index < page.end.index)
+      return appendOf(page, index, bytesMax);
+    if (index === 0 || this.unavailable.get(follower) === index) return "unavailable";
+    if (this.reads.has(follower)) return "reading";
+    const read: CatchUpCommand = {
+      follower,
+      index,
+      location: page?.end.index === index ? page.end : undefined,
+      last: context.raft.compacted,
+      bytesMax: APPENDS_PER_PAGE * context.appendBytesMax,
+      lagBytesMax: this.lagBytesMax(follower),
+    };
+    this.reads.set(follower, read);
+    context.effects.catchUpReads.push(read);
+    return "reading";
+  }
+
+  onRead(follower: bigint, result: CatchUpResult): void {
+    const { raft, metrics } = this.context;
+    const { index } = this.reads.get(follower)!;
+    this.reads.delete(follower);
+    if (result.kind === "failed") metrics.catchUpReadFailures++;
+    if (raft.progressOf(follower) === undefined) return;
+    if (result.kind !== "entries") this.fallBack(follower, index, result.reason, result.kind === "failed");
+    else if (result.term <= BOOTSTRAP_TERM) this.fallBack(follower, index, "the member is new", false);
+    else this.keepPage(follower, { ...result, index });
+    raft.resumeAppends(follower);
+  }
+
+  private fallBack(follower: bigint, index: number, reason: string, isFailure: boolean): void {
+    this.catchUps.delete(follower);
+    this.unavailable.set(follower, index);
+    this.context.memberLogger.catchUpImpossible(follower, index, reason, isFailure);
+  }
+
+  private keepPage(follower: bigint, page: Page): void {
+    const { nowMs, raft, memberLogger } = this.context;
+    const catchUp = this.catchUps.get(follower) ?? {
+      firstIndex: page.index,
+      beganAtMs: nowMs,
+      page,
+      loggedAtMs: Number.NEGATIVE_INFINITY,
+      usedAtMs: nowMs,
+    };
+    this.catchUps.set(follower, catchUp);
+    catchUp.page = page;
+    if (nowMs - catchUp.loggedAtMs < LOG_INTERVAL_MS) return;
+    catchUp.loggedAtMs = nowMs;
+    memberLogger.catchingUp(follower, page.index, raft.committedIndex - page.index);
+  }
+
+  /**
+   * Called when a follower is sent a snapshot at `index` or later. Returns whether the WAL can be
+   * expected to serve the entries after it. If the WAL failed to do so after the last snapshot, it
+   * could fail each time, and the follower would never catch up.
+   */
+  onSnapshot(follower: bigint, index: number): boolean {
+    const previous = this.snapshots.get(follower) ?? Number.POSITIVE_INFINITY;
+    const isRepeated = (this.context.raft.progressOf(follower)?.match ?? 0) >= previous;
+    // A transfer that fails must not hide the earlier one.
+    if (!isRepeated) this.snapshots.set(follower, index);
+    this.catchUps.delete(follower);
+    return this.mode === "retain" && !isRepeated;
+  }
+
+  /** How a follower of this leader is catching up. Undefined if it is not. */
+  sourceOf(follower: bigint): "wal" | "snapshot" | undefined {
+    if (this.context.raft.progressOf(follower)?.state === "StateSnapshot") return "snapshot";
+    return this.catchUps.has(follower) ? "wal" : undefined;
+  }
+
+  onTick(): void {
+    const { raft, nowMs, memberLogger } = this.context;
+    const hasCaughtUp = (follower: bigint) =>
+      (raft.progressOf(follower)?.match ?? -1) >= raft.compacted.index;
+    for (const [follower, { firstIndex, beganAtMs, page, usedAtMs }] of this.catchUps) {
+      const isDone = hasCaughtUp(follower);
+      if (isDone) memberLogger.caughtUp(follower, page.end.index - firstIndex, nowMs - beganAtMs);
+      if (isDone || nowMs - usedAtMs > SILENCE_MS_MAX) this.catchUps.delete(follower);
+    }
+    for (const byFollower of [this.unavailable, this.snapshots]) {
+      for (const follower of byFollower.keys())
+        if (raft.progressOf(follower) === undefined || hasCaughtUp(follower)) byFollower.delete(follower);
+    }
+    if (this.mode === "retain") this.trackAbsences();
+  }
+
+  // ---- keeping the WAL --------------------------------------------------------------------------
+
+  /**
+   * A leader knows what its followers have. Any other member can become the leader before an absent
+   * one returns, so it keeps what was written since it last could reach that one.
+   */
+  get retention(): WalRetention {
+    if (this.mode !== "retain") return NO_RETENTION;
+    const { raft, backend } = this.context;
+    const members = this.others.flatMap((id) => {
+      const match = raft.progressOf(id)?.match ?? 0;
+      const known = Math.max(match, this.snapshots.get(id) ?? 0);
+      const absences = this.absences.filter(({ member }) => member === id);
+      const indexes = known > 0 ? [known] : absences.map(({ index }) => index);
+      return indexes.map((index) => ({ index, lagBytesMax: this.lagBytesMax(id) }));
+    });
+    // A defragmentation, and a snapshot from a leader, need space for another database.
+    return { members, reservedBytes: backend.size };
+  }
+
+  /**
+   * The most that is sent to a member as entries. Beyond the size of the database, a snapshot is
+   * cheaper. The member applies them faster than its compactions free pages, so they must also fit
+   * into the quota, with a margin for the overhead of pages. After a snapshot there is no choice.
+   */
+  private lagBytesMax(member: bigint): number {
+    const { size } = this.context.backend;
+    if (this.snapshots.has(member)) return Math.max(size, USUAL_WAL_BYTES);
+    return Math.min(size, (this.quotaBytes - size) / 2);
+  }
+
+  private trackAbsences(): void {
+    const { reachable, raft, nowMs } = this.context;
+    const { others } = this;
+    this.absences = this.absences.filter((it) => nowMs <= it.expiresAtMs && others.includes(it.member));
+    for (const member of others) {
+      const current = this.absences.find((it) => it.member === member && it.expiresAtMs === Infinity);
+      if (current === undefined && !reachable.has(member))
+        this.absences.push({ member, index: raft.committedIndex, beganAtMs: nowMs, expiresAtMs: Infinity });
+      else if (current !== undefined && reachable.has(member))
+        current.expiresAtMs = nowMs + (nowMs - current.beganAtMs);
+    }
+  }
+
+  private get others(): bigint[] {
+    const { membership, id } = this.context;
+    return membership.list().flatMap((member) => (member.id === id ? [] : [member.id]));
+  }
+}
+
+function appendOf(page: Page, index: number, bytesMax: number): { term: number; entries: Entry[] } {
+  const { entries } = page;
+  const start = index - page.index;
+  const count = countWithin(entries, start, entries.length, bytesMax);
+  return { term: entries[start - 1]?.term ?? page.term, entries: entries.slice(start, start + count) };
+}

@@ -1,0 +1,100 @@
+/** A follower that has missed more entries than the leader keeps in memory, with default flags. */
+import assert from "node:assert/strict";
+import { readdirSync, truncateSync } from "node:fs";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { Cluster, etcdctl, type Member, ours, until, upstream, withoutUpstream } from "@etcd-ts/harness";
+import { KvClient } from "../../fixtures/kv-client.ts";
+
+const BATCH = 500;
+/** More than `--snapshot-catchup-entries` and the step in which the log is trimmed. */
+const MISSED_ENTRIES = 7000;
+/** The missed entries then fill seven segments of 64 MB. */
+const LARGE_VALUE_BYTES = 64_000;
+
+/** Starts three members, kills the last one, and writes. The first one leads. */
+async function withAbsentFollower(
+  t: TestContext,
+  valueBytes: number,
+  flags: string[] = [],
+  last = ours("etcd"),
+) {
+  const programs = [ours("etcd"), ours("etcd"), last];
+  const common = ["--snapshot-count=1000", "--election-timeout=5000", "--quota-backend-bytes=8000000000"];
+  const cluster = await Cluster.of(programs.map((program) => ({ program, flags: [...common, ...flags] })));
+  t.after(() => cluster.dispose());
+  await cluster.start();
+  const [leader, other, follower] = cluster.members as [Member, Member, Member];
+  const id = (await etcdctl(leader, "endpoint", "status")).split(", ")[1]!;
+  await etcdctl(await cluster.leader(leader), "move-leader", id);
+  // The missed entries must be clearly smaller than the database.
+  await putMany(leader, "old", MISSED_ENTRIES / 2, valueBytes);
+  await etcdctl(follower, "put", "before", "it");
+  await follower.stop("SIGKILL");
+  await putMany(leader, "missed", MISSED_ENTRIES, valueBytes);
+  return { leader, other, follower };
+}
+
+async function putMany(member: Member, prefix: string, count: number, valueBytes: number) {
+  const writer = new KvClient(member.clientUrl);
+  const value = "v".repeat(valueBytes);
+  for (let written = 0; written < count; ) {
+    const puts = Array.from({ length: BATCH }, () => writer.put(`${prefix}${++written}`, value));
+    assert.ok((await Promise.all(puts)).every((revision) => revision !== undefined));
+  }
+  writer.close();
+}
+
+function snapshotLinesOf(member: Member): string[] {
+  return member.log.split("\n").filter((line) => /needs a snapshot|sending (a|database) snapshot/.test(line));
+}
+
+async function mustCatchUp(follower: Member, leader: Member) {
+  await follower.start();
+  await etcdctl(follower, "get", "a linearizable read waits for the last write");
+  const hashOf = async (member: Member) => (await etcdctl(member, "endpoint", "hashkv")).split(", ")[1];
+  assert.equal(await hashOf(follower), await hashOf(leader));
+}
+
+function segmentsOf({ dataDir }: Member): string[] {
+  const directory = join(dataDir, "member/wal");
+  const names = readdirSync(directory).filter((name) => name.endsWith(".wal"));
+  return names.sort().map((name) => join(directory, name));
+}
+
+for (const [kind, program, skip] of [
+  ["our", ours("etcd"), false],
+  ["an upstream", upstream("etcd"), withoutUpstream("etcd")],
+] as const) {
+  test(`${kind} follower catches up from the leader's WAL, which logs it`, { skip }, async (t) => {
+    const { leader, follower } = await withAbsentFollower(t, 100, [], program);
+    await mustCatchUp(follower, leader);
+    await leader.logged("follower has caught up from the WAL");
+    assert.match(leader.log, /sending entries from the WAL to a lagging follower.*"lag-entries":7\d{3}\b/);
+    assert.deepEqual(snapshotLinesOf(leader), []);
+    assert.equal(await leader.metric("etcd_server_follower_catching_up"), 0);
+  });
+}
+
+test("all members keep the WAL for an absent one, so that a new leader serves it too", async (t) => {
+  const { leader, other, follower } = await withAbsentFollower(t, LARGE_VALUE_BYTES);
+  assert.ok(segmentsOf(leader).length > 5);
+  await leader.stop();
+  await mustCatchUp(follower, other);
+  assert.deepEqual(snapshotLinesOf(other), []);
+});
+
+test("an explicit --max-wals is obeyed, and the absent member gets a snapshot", async (t) => {
+  const { leader, follower } = await withAbsentFollower(t, LARGE_VALUE_BYTES / 2, ["--max-wals=2"]);
+  await until(() => segmentsOf(leader).length === 2);
+  await mustCatchUp(follower, leader);
+  assert.match(leader.log, /lagging follower needs a snapshot.*the entries have been purged/);
+});
+
+test("a damaged segment is reported, and the follower gets a snapshot", async (t) => {
+  const { leader, follower } = await withAbsentFollower(t, 10_000);
+  truncateSync(segmentsOf(leader)[0]!, 50_000_001);
+  await mustCatchUp(follower, leader);
+  assert.match(leader.log, /"warn".*failed to read the WAL for a lagging follower.*\.wal, offset \d+/);
+  assert.equal(await leader.metric("etcd_server_catch_up_read_failures_total"), 1);
+});
