@@ -34,6 +34,7 @@ const PREFIX_BYTES = 5;
 const OUT_BYTES = 256 * 1024;
 /** `hasRoom` leaves this much of the server's window to the small calls that do not ask. */
 const WINDOW_RESERVE_BYTES = 4096;
+const STREAM_ID_MAX = 2 ** 31 - 1;
 const RECONNECT_MS = 50;
 /** In the order of Go's client. */
 const CIPHERS = "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
@@ -51,6 +52,8 @@ export interface Call {
 export class Channel {
   /** Is called when the server has widened its window. */
   onRoom = () => {};
+  /** The number of connections that have used their last stream ID. */
+  exhaustedConnections = 0;
   /** The connection for new calls. */
   private current!: ChannelConnection;
   private readonly connections = new Set<ChannelConnection>();
@@ -61,6 +64,7 @@ export class Channel {
   constructor(
     private readonly urls: readonly string[],
     private endpoint = 0,
+    private readonly firstStreamId = 1,
   ) {
     this.connect();
   }
@@ -87,7 +91,7 @@ export class Channel {
   }
 
   flush() {
-    this.current.flush();
+    for (const connection of this.connections) connection.flush();
   }
 
   /** Starts a call with a small request. It fails at once without a connection. */
@@ -125,9 +129,11 @@ export class Channel {
   }
 
   private connect() {
-    const connection = new ChannelConnection(new URL(this.urls[this.endpoint++ % this.urls.length]!), {
+    const url = new URL(this.urls[this.endpoint++ % this.urls.length]!);
+    const connection = new ChannelConnection(url, this.firstStreamId, {
       onRoom: () => this.onRoom(),
-      onRetired: () => {
+      onRetired: (isExhausted) => {
+        if (isExhausted) this.exhaustedConnections++;
         if (!this.isClosed) this.reconnection = setTimeout(() => this.connect(), RECONNECT_MS);
       },
       onClosed: () => this.connections.delete(connection),
@@ -140,7 +146,7 @@ export class Channel {
 interface ConnectionEvents {
   onRoom(): void;
   /** The connection takes no more calls. After a GOAWAY, the open ones continue. */
-  onRetired(): void;
+  onRetired(isExhausted: boolean): void;
   onClosed(): void;
 }
 
@@ -160,7 +166,6 @@ class ChannelConnection {
   private readonly socket: net.Socket;
   private readonly heads = new Map<string, Buffer>();
   private readonly streams = new Map<number, Stream>();
-  private nextId = 1;
   private consumed = 0;
   /** The header of the current frame, followed by its payload unless that is DATA. */
   private readonly held = Buffer.allocUnsafeSlow(FRAME_HEADER_BYTES + FRAME_BYTES_MAX);
@@ -169,6 +174,7 @@ class ChannelConnection {
 
   constructor(
     private readonly url: URL,
+    private nextId: number,
     private readonly events: ConnectionEvents,
   ) {
     const onread = { buffer: readBuffer, callback: (bytes: number) => this.onRead(bytes) };
@@ -196,6 +202,7 @@ class ChannelConnection {
     const head = this.headOf(method);
     const id = this.nextId;
     this.nextId += 2;
+    if (this.nextId > STREAM_ID_MAX) this.retire();
     this.sendWindow -= size;
     this.streams.set(id, { call, consumed: 0 });
     const at = this.reserve(head.length + FRAME_HEADER_BYTES + size);
@@ -309,12 +316,13 @@ class ChannelConnection {
     const stream = this.streams.get(id);
     this.streams.delete(id);
     stream?.call.onEnd(error);
+    if (this.state === "retired" && this.streams.size === 0) this.socket.destroy();
   }
 
   private retire() {
     if (this.state === "retired") return;
     this.state = "retired";
-    this.events.onRetired();
+    this.events.onRetired(this.nextId > STREAM_ID_MAX);
   }
 }
 

@@ -24,6 +24,11 @@ export interface LoadOptions {
   readonly apiServers: number;
   /** The period of each API server's list. 0: no periodic lists. */
   readonly listSeconds: number;
+  /**
+   * Closes the loop: the same mix of writes runs as fast as the server accepts it. Events must then
+   * expire sooner, or they would pile up. Each connection begins with the odd `firstStreamId`.
+   */
+  readonly fullSpeed?: { readonly eventTtlSeconds: number; readonly firstStreamId: number };
 }
 
 const [LEASE_BYTES, NODE_BYTES, EVENT_BYTES] = [470, 8000, 530];
@@ -33,6 +38,8 @@ const [PODS_PER_NODE, POD_REPLACEMENTS_PER_SECOND, POD_REVISIONS, POD_EVENTS] = 
 const [LEASE_EVENTS_MAX, LEASE_REUSE_MS, EVENT_TTL_SECONDS] = [1000, 60_000, 3660];
 const WRITES_IN_FLIGHT_MAX = 2000;
 const FILL_IN_FLIGHT_MAX = 500;
+/** At full speed, this many Pods are being replaced, so that few writes wait for their predecessor. */
+const FULL_SPEED_REPLACEMENTS = 20;
 const WATCH_RETRY_MS = 100;
 
 /** The API servers' view of one resource. The arrays have an element for each API server. */
@@ -86,7 +93,10 @@ export class KubernetesLoad {
     const { nodes, podBytes, apiServers } = options;
     const storeOf = (name: string, count: number, bytes: number): Store => ({
       resource: new Resource(name, count, bytes),
-      channels: Array.from({ length: apiServers }, (_, i) => new Channel(urls, i)),
+      channels: Array.from(
+        { length: apiServers },
+        (_, i) => new Channel(urls, i, options.fullSpeed?.firstStreamId),
+      ),
       watches: [],
     });
     this.stores = {
@@ -106,7 +116,7 @@ export class KubernetesLoad {
 
   /** Creates the Leases, Nodes and Pods as fast as the server accepts them. */
   async fill() {
-    await until(() => this.channels.every(({ isReady }) => isReady), { intervalMs: 5 });
+    await until(() => this.isConnected, { intervalMs: 5 });
     this.streamedListMethod = await this.stores.pods.channels[0]!.stream("KV/RangeStream", { key: "-" }).then(
       () => "RangeStream",
       (error) => (error.message.includes("status 12:") ? "Range" : Promise.reject(error)),
@@ -156,10 +166,23 @@ export class KubernetesLoad {
     this.pausedAtMs = undefined;
   }
 
+  get isConnected() {
+    return this.channels.every(({ isReady }) => isReady);
+  }
+
+  get exhaustedConnections() {
+    return this.channels.reduce((sum, channel) => sum + channel.exhaustedConnections, 0);
+  }
+
+  /** Call before a cluster starts that was restored with a bump to this revision. */
+  skipTo(revision: number) {
+    this.revision = this.compactedRevision = revision;
+  }
+
   /** The age of the oldest write that is due and has no response. 0: there is none. */
   get writeLagMs() {
     let oldestMs = Infinity;
-    for (const schedule of this.timers.length > 0 ? this.schedules : []) {
+    for (const schedule of this.timers.length > 0 && !this.options.fullSpeed ? this.schedules : []) {
       const dueMs = this.nextDueMs(schedule);
       if (dueMs <= (this.pausedAtMs ?? Infinity)) oldestMs = Math.min(oldestMs, dueMs);
     }
@@ -191,10 +214,13 @@ export class KubernetesLoad {
     }
   }
 
+  canCompact(ageSeconds: number) {
+    return (this.history[this.historyIndexOf(ageSeconds)]?.revision ?? 0) > this.compactedRevision;
+  }
+
   /** Compacts to the revision of `ageSeconds` ago, and waits until the member has removed the rest. */
   async compact(ageSeconds: number) {
-    const limitMs = performance.now() - ageSeconds * 1000;
-    const index = this.history.findLastIndex(({ atMs }) => atMs <= limitMs);
+    const index = this.historyIndexOf(ageSeconds);
     assert(index >= 0, "the load has not run that long");
     const { revision } = this.history.splice(0, index + 1).at(-1)!;
     this.compactedRevision = revision;
@@ -205,6 +231,11 @@ export class KubernetesLoad {
     this.isClosed = true;
     for (const timer of this.timers) clearInterval(timer);
     for (const channel of this.channels) channel.close();
+  }
+
+  private historyIndexOf(ageSeconds: number) {
+    const limitMs = performance.now() - ageSeconds * 1000;
+    return this.history.findLastIndex(({ atMs }) => atMs <= limitMs);
   }
 
   private get writesInFlight() {
@@ -224,6 +255,7 @@ export class KubernetesLoad {
         this.maybeWrite(store, n % apiServers, n % store.resource.count, false, dueMs),
       );
     const replacements = pods.resource.count * POD_REPLACEMENTS_PER_SECOND;
+    const concurrent = this.options.fullSpeed ? FULL_SPEED_REPLACEMENTS : Math.ceil(replacements);
     // In the order of their creation, the previous values would be adjacent in the file.
     const podOrder = shuffled(pods.resource.count);
     const eventLeases = Array.from(
@@ -236,7 +268,7 @@ export class KubernetesLoad {
       schedule(replacements * POD_REVISIONS, (n, dueMs) => {
         // The steps of one replacement are a delete, a create and updates, a second or more apart.
         const step = n % POD_REVISIONS;
-        const turn = Math.floor(n / POD_REVISIONS) + (POD_REVISIONS - 1 - step) * Math.ceil(replacements);
+        const turn = Math.floor(n / POD_REVISIONS) + (POD_REVISIONS - 1 - step) * concurrent;
         return this.maybeWrite(pods, n % apiServers, podOrder[turn % podOrder.length]!, step === 0, dueMs);
       }),
       schedule(replacements * POD_EVENTS, (n, dueMs) =>
@@ -250,6 +282,24 @@ export class KubernetesLoad {
   }
 
   private tick() {
+    if (this.options.fullSpeed === undefined) this.startDueWrites();
+    else if (this.pausedAtMs === undefined) this.startWritesInOrder();
+    for (const channel of this.channels) channel.flush();
+  }
+
+  private startWritesInOrder() {
+    const nowMs = performance.now();
+    for (;;) {
+      let next = this.schedules[0]!;
+      for (const schedule of this.schedules)
+        if (this.nextDueMs(schedule) < this.nextDueMs(next)) next = schedule;
+      const isStarted = next.maybeStart(next.started, nowMs);
+      if (!isStarted) return;
+      next.started++;
+    }
+  }
+
+  private startDueWrites() {
     const nowMs = this.pausedAtMs ?? performance.now();
     // The schedules take turns, or a backlog of the first would take all free slots.
     for (let isBusy = true; isBusy; ) {
@@ -261,7 +311,6 @@ export class KubernetesLoad {
         isBusy ||= isStarted;
       }
     }
-    for (const channel of this.channels) channel.flush();
   }
 
   private maybeCreateEvent(apiServer: number, lease: EventLease, event: number, dueMs: number) {
@@ -279,10 +328,11 @@ export class KubernetesLoad {
   private async grant(channel: Channel, lease: EventLease) {
     lease.isGranting = true;
     try {
-      const { ID } = await channel.unary("Lease/LeaseGrant", { TTL: EVENT_TTL_SECONDS });
+      const TTL = this.options.fullSpeed?.eventTtlSeconds ?? EVENT_TTL_SECONDS;
+      const { ID } = await channel.unary("Lease/LeaseGrant", { TTL });
       lease.field = protobuf.encode("etcdserverpb.PutRequest", { lease: ID });
       lease.events = 0;
-      lease.reusableUntilMs = performance.now() + LEASE_REUSE_MS;
+      lease.reusableUntilMs = performance.now() + Math.min(LEASE_REUSE_MS, (TTL * 1000) / 4);
     } catch (error) {
       this.countFailedWrite((error as Error).message);
     }

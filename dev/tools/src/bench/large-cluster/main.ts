@@ -3,11 +3,14 @@
  * each contender in turn. Prints a line for each phase, and a line of JSON for each run at the end.
  *
  *     --nodes N,…              the sizes; a contender whose run was stopped skips the larger ones
- *     --contenders A,…         upstream, ours, or the path of an etcd (upstream,ours)
+ *     --contenders A,…         upstream, ours, or the path of an etcd; in A+B the last member runs B
+ *                              (upstream,ours)
  *     --members N              (1)
  *     --api-servers N          (2)
  *     --pod-bytes N            at most 16000 (15000)
- *     --phases P,…             (steady,compact,list,stream,hash,snapshot,defrag,restart)
+ *     --phases P,…             (steady,compact,list,stream,hash,snapshot,defrag,restart); with three
+ *                              members also absence, and after it rolling
+ *     --absence-seconds S      how long a follower is away before it catches up (300)
  *     --history-seconds S      the period of the compactions (300)
  *     --retain-seconds S       the history that a compaction leaves (one period)
  *     --compactions N          in the phase "compact", with steady phases between them (3)
@@ -34,10 +37,12 @@ import { ROOT } from "@etcd-ts/harness";
 import { fail, log, positiveNumber, readFlags } from "../../command.ts";
 import { memoryGroup, programOf } from "../server.ts";
 import {
+  CLUSTER_PHASES,
   type MemberResult,
   measureRun,
   PHASES,
   type PhaseResult,
+  programsOf,
   type RunOptions,
   type RunResult,
 } from "./phases.ts";
@@ -71,6 +76,7 @@ const { values } = readFlags({
     "api-servers": { type: "string", default: "2" },
     "pod-bytes": { type: "string", default: "15000" },
     phases: { type: "string", default: PHASES.join() },
+    "absence-seconds": { type: "string", default: "300" },
     "history-seconds": { type: "string", default: "300" },
     "retain-seconds": { type: "string" },
     compactions: { type: "string", default: "3" },
@@ -89,13 +95,15 @@ const { values } = readFlags({
 const sizes = values.nodes.split(",").map((size) => count("--nodes", size));
 const contenders = values.contenders.split(",");
 const historySeconds = positiveNumber("--history-seconds", values["history-seconds"]);
+const phases = [...PHASES, ...(Number(values.members) >= 3 ? CLUSTER_PHASES : [])];
 const settings: Omit<RunOptions, "nodes"> = {
   members: count("--members", values.members),
   apiServers: count("--api-servers", values["api-servers"]),
   podBytes: count("--pod-bytes", values["pod-bytes"]),
   phases: values.phases
     .split(",")
-    .map((name) => PHASES.find((phase) => phase === name) ?? fail(`the phases are ${PHASES.join(", ")}`)),
+    .map((name) => phases.find((phase) => phase === name) ?? fail(`the phases are ${phases.join(", ")}`)),
+  absenceSeconds: positiveNumber("--absence-seconds", values["absence-seconds"]),
   historySeconds,
   retainSeconds: positiveNumber("--retain-seconds", values["retain-seconds"] ?? historySeconds),
   compactions: count("--compactions", values.compactions),
@@ -131,7 +139,7 @@ function check() {
   const { podBytes, directory, memoryMegabytes } = settings;
   if (podBytes < STAMP_BYTES || podBytes > VALUE_BYTES_MAX)
     fail(`--pod-bytes must be from ${STAMP_BYTES} to ${VALUE_BYTES_MAX}`);
-  for (const path of [...contenders.map(programOf), directory])
+  for (const path of [...contenders.flatMap((each) => programsOf(each, 2)).map(programOf), directory])
     if (!existsSync(path)) fail(`${path} is missing`);
   if (memoryMegabytes === 0) return;
   if (statfsSync(directory).type === TMPFS_MAGIC)
@@ -168,6 +176,11 @@ function printPhase(result: PhaseResult) {
   console.log(`${result.phase.padEnd(8)} ${line("cell")}  ${verdict(result.holds)}`);
   const lists = result.listSeconds.map((seconds) => `${seconds.toFixed(1)} s`);
   if (lists.length > 0) console.log(`  periodic lists: ${lists.join(", ")}`);
+  if (result.traffic !== undefined) {
+    const { walBytes, sentBytes, snapshots } = result.traffic;
+    const [written, sent] = [walBytes, sentBytes].map((bytes) => (bytes / 2 ** 20).toFixed(0));
+    console.log(`  the leader wrote ${written} MB to its WAL, and sent ${sent} MB; snapshots: ${snapshots}`);
+  }
   for (const error of result.errors) console.log(`  ${error}`);
 }
 

@@ -1,13 +1,13 @@
 /** The measured members of a run: their processes and files, and what the kernel reports on them. */
+import assert from "node:assert/strict";
 import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { Cluster, eventually, freePort, type Member } from "@etcd-ts/harness";
+import { Cluster, eventually, freePort, type Member, scrape } from "@etcd-ts/harness";
 import { log } from "../../command.ts";
 import { benchOptions, cpuSecondsOf, memoryGroup, memoryOf, programOf } from "../server.ts";
 import { Channel } from "./channel.ts";
 
 export interface MembersOptions {
-  readonly members: number;
   /** For clients and for peers. */
   readonly tls: boolean;
   /** The parent of the data directories. */
@@ -27,24 +27,34 @@ export interface Counters {
   readonly diskReadBytes: number;
 }
 
+export interface Traffic {
+  readonly walBytes: number;
+  readonly sentBytes: number;
+  readonly snapshots: number;
+}
+
 export class Members {
+  private ids = new Map<Member, bigint>();
+
   private constructor(
     /** After `start`, the first is the leader. */
     readonly all: Member[],
+    private readonly metricsUrls: ReadonlyMap<Member, string>,
     private readonly removeResources: () => void,
   ) {
     process.once("exit", this.onExit);
   }
 
-  static async create(contender: string, options: MembersOptions) {
-    const { members, tls, memoryMegabytes } = options;
-    const groups = Array.from({ length: memoryMegabytes > 0 ? members : 0 }, () =>
-      memoryGroup(memoryMegabytes),
-    );
+  /** `contenders` has the program of each member. */
+  static async create(contenders: readonly string[], options: MembersOptions) {
+    const { tls, memoryMegabytes } = options;
+    const groups = memoryMegabytes > 0 ? contenders.map(() => memoryGroup(memoryMegabytes)) : [];
     const directory = mkdtempSync(join(options.directory, "etcd-bench-"));
     const scheme = tls ? "https" : "http";
     const each = [];
-    for (let i = 0; i < members; i++) {
+    const metricsUrls: string[] = [];
+    for (const [i, contender] of contenders.entries()) {
+      metricsUrls.push(`http://127.0.0.1:${await freePort()}`);
       // With HTTP on a port of its own, upstream serves gRPC over TLS several times faster.
       const httpFlag = `--listen-client-http-urls=https://127.0.0.1:${await freePort()}`;
       const tlsFlags = tls ? ["--auto-tls", "--peer-auto-tls", httpFlag] : [];
@@ -53,12 +63,18 @@ export class Members {
           dataDir: join(directory, `m${i + 1}`),
           clientScheme: scheme,
           peerScheme: scheme,
-          flags: ["--log-level=error", ...tlsFlags, ...options.serverFlags],
+          flags: [
+            "--log-level=error",
+            `--listen-metrics-urls=${metricsUrls[i]}`,
+            ...tlsFlags,
+            ...options.serverFlags,
+          ],
           wrapper: groups[i]?.wrapper ?? [],
         }),
       );
     }
-    return new Members((await Cluster.of(each)).members, () => {
+    const all = (await Cluster.of(each)).members;
+    return new Members(all, new Map(all.map((member, i) => [member, metricsUrls[i]!])), () => {
       rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
       for (const group of groups) group.remove();
     });
@@ -66,8 +82,27 @@ export class Members {
 
   async start() {
     const statuses = await Promise.all(this.all.map((member) => this.launch(member)));
-    const leader = statuses.findIndex((status) => status.leader === status.header.member_id);
-    this.all.unshift(...this.all.splice(Math.max(0, leader), 1));
+    const targetID = statuses[0]!.header.member_id;
+    const leader = this.all[statuses.findIndex(({ leader, header }) => leader === header.member_id)];
+    this.ids = new Map(this.all.map((member, i) => [member, BigInt(statuses[i]!.header.member_id)]));
+    if (leader === undefined || leader === this.all[0]) return;
+    const channel = new Channel([leader.clientUrl]);
+    await eventually(() => channel.unary("Maintenance/MoveLeader", { targetID }));
+    channel.close();
+  }
+
+  /** The counters of the leader that concern a follower. */
+  async trafficTo(follower: Member): Promise<Traffic> {
+    const lines = (await scrape(this.metricsUrls.get(this.all[0]!)!)).split("\n");
+    const sample = (name: string) => Number(lines.find((line) => line.startsWith(`${name} `))?.split(" ")[1]);
+    const to = `{To="${this.ids.get(follower)!.toString(16)}"}`;
+    assert.equal(sample("etcd_server_is_leader"), 1, "the leader has changed");
+    return {
+      walBytes: sample("etcd_disk_wal_write_bytes_total"),
+      sentBytes: sample(`etcd_network_peer_sent_bytes_total${to}`),
+      // The sample appears with the first snapshot.
+      snapshots: sample(`etcd_network_snapshot_send_success${to}`) || 0,
+    };
   }
 
   /** Starts a member and resolves to its status once it serves a linearizable read. */

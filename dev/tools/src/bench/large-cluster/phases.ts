@@ -16,6 +16,7 @@ import {
   fileBytesOf,
   Members,
   type MembersOptions,
+  type Traffic,
 } from "./members.ts";
 import { Tally } from "./tally.ts";
 
@@ -29,10 +30,14 @@ export const PHASES = [
   "defrag",
   "restart",
 ] as const;
-export type Phase = (typeof PHASES)[number];
+/** These need three members, and run only if they are named. */
+export const CLUSTER_PHASES = ["absence", "rolling"] as const;
+export type Phase = (typeof PHASES | typeof CLUSTER_PHASES)[number];
 
 export interface RunOptions extends LoadOptions, MembersOptions {
+  readonly members: number;
   readonly phases: readonly Phase[];
+  readonly absenceSeconds: number;
   /** The period of the compactions, and so the history that each removes. */
   readonly historySeconds: number;
   /** The history that a compaction leaves. Kubernetes leaves one period. */
@@ -56,7 +61,7 @@ export interface MemberResult {
 }
 
 export interface PhaseResult {
-  readonly phase: Phase | "load" | "watches";
+  readonly phase: Phase | "load" | "catch-up" | "watches";
   readonly seconds: number;
   readonly writesPerSecond: number;
   readonly writeP99Ms: number | null;
@@ -67,6 +72,8 @@ export interface PhaseResult {
   readonly listSeconds: number[];
   /** The first is the member that was the leader at the start. It does the maintenance. */
   readonly members: MemberResult[];
+  /** From the follower's stop to the end of its catch-up. */
+  readonly traffic?: Traffic | undefined;
   readonly errors: string[];
   readonly holds: boolean;
 }
@@ -97,7 +104,7 @@ export async function measureRun(
   options: RunOptions,
   onPhase: (result: PhaseResult) => void,
 ): Promise<RunResult> {
-  const members = await Members.create(contender, options);
+  const members = await Members.create(programsOf(contender, options.members), options);
   let run: Run | undefined;
   try {
     await members.start();
@@ -119,6 +126,12 @@ export async function measureRun(
   }
 }
 
+/** A contender `A+B` has A on all members but the last. */
+export function programsOf(contender: string, members: number): string[] {
+  const [first, last = first] = contender.split("+");
+  return Array.from({ length: members }, (_, i) => (i < members - 1 ? first! : last!));
+}
+
 class Run {
   readonly load: KubernetesLoad;
   readonly results: PhaseResult[] = [];
@@ -127,6 +140,9 @@ class Run {
   private readonly admin: Channel;
   private readonly closing = new AbortController();
   private nextCompactionMs = 0;
+  /** The member that a phase has stopped. */
+  private stopped: Member | undefined;
+  private traffic: Traffic | undefined;
 
   constructor(
     private readonly members: Members,
@@ -146,6 +162,7 @@ class Run {
     this.nextCompactionMs = performance.now() + (options.historySeconds + options.retainSeconds) * 1000;
     for (const phase of options.phases) {
       if (phase === "compact") await this.measureCompactions();
+      else if (phase === "absence") await this.measureAbsence();
       else await this.measure(phase, () => this.operate(phase));
     }
     await this.measure("watches", () => this.checkWatches());
@@ -168,7 +185,27 @@ class Run {
     }
   }
 
-  private async operate(phase: Exclude<Phase, "compact">) {
+  /** The last member is killed, and has caught up when it serves a linearizable read. */
+  private async measureAbsence() {
+    const { members, options, closing } = this;
+    const follower = members.all.at(-1)!;
+    const before = await members.trafficTo(follower);
+    await this.measure("absence", async () => {
+      await this.stop(follower, "SIGKILL");
+      await sleep(options.absenceSeconds * 1000, undefined, { signal: closing.signal });
+    });
+    await this.measure("catch-up", async () => {
+      await this.launch(follower);
+      const after = await members.trafficTo(follower);
+      this.traffic = {
+        walBytes: after.walBytes - before.walBytes,
+        sentBytes: after.sentBytes - before.sentBytes,
+        snapshots: after.snapshots - before.snapshots,
+      };
+    });
+  }
+
+  private async operate(phase: Exclude<Phase, "compact" | "absence">) {
     const { load, admin } = this;
     switch (phase) {
       case "steady": {
@@ -189,15 +226,30 @@ class Run {
         return admin.stream("Maintenance/Defragment");
       case "restart":
         return this.restart();
+      case "rolling":
+        for (const member of this.members.all.toReversed()) {
+          await this.stop(member, "SIGTERM");
+          await this.launch(member);
+        }
     }
+  }
+
+  private async stop(member: Member, signal: NodeJS.Signals) {
+    this.stopped = member;
+    await member.stop(signal);
+  }
+
+  private async launch(member: Member) {
+    await this.members.launch(member);
+    this.stopped = undefined;
   }
 
   /** Without a quorum of other members the load pauses, since it could only build up a backlog. */
   private async restart() {
     const losesQuorum = this.options.members < 3;
     if (losesQuorum) await this.drain();
-    await this.target.stop("SIGKILL");
-    await this.members.launch(this.target);
+    await this.stop(this.target, "SIGKILL");
+    await this.launch(this.target);
     await this.waitUntil(() => this.admin.isReady);
     if (losesQuorum) this.load.resume();
   }
@@ -284,6 +336,7 @@ class Run {
         anonymousMb: peaksMb.get(member.process) ?? null,
         fileMb: megabytes(fileBytesOf(member)),
       })),
+      traffic: phase === "catch-up" ? this.traffic : undefined,
       errors: [...errors, ...[...tally.errors].map(([error, count]) => `${count} times: ${error}`)],
       holds: errors.length === 0 && isJudgedOk && !tally.errors.has(LOST_WRITE),
     };
@@ -294,15 +347,14 @@ class Run {
 
   private reasonToStop(phase: PhaseResult["phase"], operationMs: number) {
     const { limitMs, timeoutSeconds } = this.options;
-    const isExpected = (member: Member) => phase === "restart" && member === this.target;
-    const ended = this.members.all.find((member) => !member.isRunning && !isExpected(member));
+    const ended = this.members.all.find((member) => !member.isRunning && member !== this.stopped);
     if (ended !== undefined) return describeExit(ended);
     for (const [what, lagMs] of Object.entries({
       writes: this.load.writeLagMs,
       events: this.load.eventLagMs,
     }))
       if (lagMs > HOPELESS_FACTOR * limitMs) return `${what} are ${Math.round(lagMs / 1000)} s behind`;
-    if (phase !== "steady" && phase !== "load" && operationMs > timeoutSeconds * 1000)
+    if (!["steady", "load", "absence"].includes(phase) && operationMs > timeoutSeconds * 1000)
       return `not ended after ${timeoutSeconds} s`;
     return undefined;
   }

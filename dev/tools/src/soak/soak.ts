@@ -1,0 +1,274 @@
+/**
+ * One soak run. The Kubernetes load runs at full speed on a small data set, beside compactions,
+ * defragmentations and backups. The load checks every write and every watch event.
+ *
+ * The first part has kills and restores, and each restore sets the counters just below a limit. The
+ * second part has neither, because a restart would hide a leak.
+ */
+import assert from "node:assert/strict";
+import { randomInt } from "node:crypto";
+import { copyFileSync, readdirSync, rmSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { etcdctl, eventually, type Member, mustRun, ours, until, upstream } from "@etcd-ts/harness";
+import { Channel } from "../bench/large-cluster/channel.ts";
+import { KubernetesLoad, LOST_WRITE } from "../bench/large-cluster/kubernetes-load.ts";
+import { anonymousMbOf, describeExit, fileBytesOf, type Members } from "../bench/large-cluster/members.ts";
+import { Tally } from "../bench/large-cluster/tally.ts";
+import { log } from "../command.ts";
+import { advanceRaftIndex, advanceTransaction, transactionOf } from "./counters.ts";
+import { type Trend, trendOf } from "./trend.ts";
+
+const LOAD = { nodes: 2000, podBytes: 1000, apiServers: 1, listSeconds: 60 };
+const LIMITS = [2 ** 31, 2 ** 32];
+const SHARE_WITH_FAULTS = 0.3;
+/** How far below a limit the counters start. */
+const [REVISIONS_BELOW, TRANSACTIONS_BELOW, STREAMS_BELOW] = [20_000, 5, 200_000];
+/** A step has one compaction. Every nth step has another operation too. */
+const STEP_MS = 1000;
+const [DEFRAGMENT_STEPS, BACKUP_STEPS, KILL_STEPS] = [7, 31, 11];
+const RETAIN_SECONDS = 3;
+const ABSENCE_MS_MAX = 3000;
+const LOG_INTERVAL_MS = 30_000;
+
+const MEGABYTE = 2 ** 20;
+/** Each resource with the growth that is noise. */
+const RESOURCES: Record<string, [measure: (member: Member) => number, slack: number]> = {
+  "anonymous MB": [(member) => anonymousMbOf(member)!, 16],
+  descriptors: [(member) => readdirSync(`/proc/${member.pid}/fd`).length, 4],
+  "database MB": [(member) => fileBytesOf(member)! / MEGABYTE, 16],
+  "WAL segments": [(member) => readdirSync(join(member.dataDir, "member/wal")).length, 1],
+};
+
+export interface SoakResult {
+  /** How often each thing happened. */
+  readonly totals: ReadonlyMap<string, number>;
+  /** By member and resource. */
+  readonly trends: ReadonlyMap<string, Trend>;
+}
+
+/** Rejects at the first fault. `restores` is the number for each limit. */
+export async function soak(members: Members, revisions: number, restores: number): Promise<SoakResult> {
+  const run = new Soak(members);
+  try {
+    return await run.run(revisions, restores);
+  } catch (error) {
+    for (const member of members.all) log(`${member.name}'s log ends with:\n${member.log.slice(-2000)}`);
+    throw error;
+  } finally {
+    run.load.close();
+  }
+}
+
+class Soak {
+  readonly load: KubernetesLoad;
+  private readonly totals = new Map<string, number>();
+  private readonly samples = new Map<string, number[]>();
+  private readonly backupPath: string;
+  /** The revisions that restores have skipped. */
+  private skipped = 0;
+  private steps = 0;
+  private loggedAtMs = 0;
+
+  constructor(private readonly members: Members) {
+    const urls = members.all.map(({ clientUrl }) => clientUrl);
+    const fullSpeed = { eventTtlSeconds: 10, firstStreamId: 2 ** 31 - 2 * STREAMS_BELOW + 1 };
+    this.load = new KubernetesLoad(urls, { ...LOAD, fullSpeed });
+    this.backupPath = join(dirname(members.all[0]!.dataDir), "backup.db");
+  }
+
+  async run(revisions: number, restores: number): Promise<SoakResult> {
+    const { load } = this;
+    await load.fill();
+    load.start();
+    const limits = LIMITS.flatMap((limit) => Array<number>(restores).fill(limit));
+    for (const [i, limit] of limits.entries()) {
+      await this.restore(limit);
+      await this.cross(limit);
+      const end = (revisions * SHARE_WITH_FAULTS * (i + 1)) / limits.length;
+      do await this.stepWithKill();
+      while (this.revisions < end);
+    }
+    await this.drain();
+    this.checkWrites("near a kill or restore");
+    load.resume();
+    while (this.revisions < revisions) {
+      await this.step();
+      assert.deepEqual([...load.tally.errors], [], "a call failed without a fault");
+      this.sample();
+    }
+    await this.drain();
+    await this.backUp();
+    this.count("revisions", this.revisions);
+    this.count("connections that ran out of stream IDs", load.exhaustedConnections);
+    const slackOf = (name: string) => RESOURCES[name.slice(name.indexOf(" ") + 1)]![1];
+    const trends = [...this.samples].map(([name, all]) => [name, trendOf(all, slackOf(name))] as const);
+    return { totals: this.totals, trends: new Map(trends) };
+  }
+
+  private get revisions() {
+    return this.load.revision - this.skipped;
+  }
+
+  private async step() {
+    this.steps++;
+    const pause = sleep(STEP_MS);
+    await this.compact();
+    if (this.steps % DEFRAGMENT_STEPS === 0) await this.defragment(this.anyMember());
+    if (this.steps % BACKUP_STEPS === 0) await this.backUp();
+    await pause;
+    if (performance.now() - this.loggedAtMs < LOG_INTERVAL_MS) return;
+    this.loggedAtMs = performance.now();
+    const megabytes = this.members.all.map(anonymousMbOf).join("/");
+    log(`${Math.round(this.loggedAtMs / 1000)} s: ${this.revisions} revisions, ${megabytes} anonymous MB`);
+  }
+
+  /** The last step of each series kills a member, often amid a compaction or a defragmentation. */
+  private async stepWithKill() {
+    do await this.step();
+    while (this.steps % KILL_STEPS !== 0);
+    const member = this.anyMember();
+    const operation = randomInt(2) === 0 ? this.compact() : this.defragment(member);
+    const interrupted = operation.catch(() => this.count("operations that a kill interrupted"));
+    await sleep(randomInt(200));
+    await member.stop("SIGKILL");
+    this.count("kills");
+    if (this.members.all.length > 1) await sleep(randomInt(ABSENCE_MS_MAX));
+    await this.members.launch(member);
+    await interrupted;
+    await until(() => this.load.isConnected);
+    await this.compareHashes();
+  }
+
+  /** A compaction that overtook a watch would cancel it, which is no fault of the server. */
+  private async compact() {
+    const { load } = this;
+    this.mustRunAll();
+    await until(() => load.eventLagMs < (RETAIN_SECONDS * 1000) / 2);
+    if (!load.canCompact(RETAIN_SECONDS)) return;
+    await load.compact(RETAIN_SECONDS);
+    this.count("compactions");
+  }
+
+  private async defragment(member: Member) {
+    await call(member, "Maintenance/Defragment");
+    this.count("defragmentations");
+  }
+
+  /** Upstream's tool hashes the backup, which also gives a single member a second opinion. */
+  private async backUp() {
+    const { revision, hash } = await this.compareHashes();
+    await etcdctl(this.anyMember(), "snapshot", "save", this.backupPath);
+    // The tool writes to the file.
+    const copy = `${this.backupPath}.copy`;
+    copyFileSync(this.backupPath, copy);
+    const output = await mustRun(upstream("etcdutl"), ["hashkv", copy, `--rev=${revision}`]);
+    assert.equal(Number.parseInt(output, 10), hash, `the hash of a backup at revision ${revision}`);
+    this.count("backups with the members' hash");
+    return { revision, hash };
+  }
+
+  private async compareHashes(revision = this.load.revision) {
+    const hashes = new Set<number>();
+    for (const member of this.members.all) {
+      // A linearizable read waits until the member has applied the revision and the compaction.
+      await eventually(() => call(member, "KV/Range", { key: "-" }));
+      hashes.add(Number((await call(member, "Maintenance/HashKV", { revision })).hash));
+    }
+    assert.equal(hashes.size, 1, `the members' hashes differ at revision ${revision}`);
+    if (this.members.all.length > 1) this.count("comparisons of the members' hashes");
+    return { revision, hash: [...hashes][0]! };
+  }
+
+  /** Replaces all members by a backup whose counters are just below `limit`. */
+  private async restore(limit: number) {
+    const { load, members, backupPath } = this;
+    await this.drain();
+    const { revision, hash } = await this.backUp();
+    await Promise.all(members.all.map((member) => member.stop()));
+    const status = await mustRun(ours("etcdutl"), ["snapshot", "status", backupPath, "--write-out=json"]);
+    const saved = Number(JSON.parse(status).revision);
+    const bump = Math.max(limit - REVISIONS_BELOW - saved, 0);
+    for (const { name, dataDir, peerUrl, initialCluster } of members.all) {
+      rmSync(dataDir, { recursive: true });
+      await mustRun(ours("etcdutl"), [
+        ...["snapshot", "restore", backupPath, `--name=${name}`, `--data-dir=${dataDir}`],
+        ...[`--initial-cluster=${initialCluster}`, `--initial-advertise-peer-urls=${peerUrl}`],
+        ...(bump > 0 ? [`--bump-revision=${bump}`, "--mark-compacted"] : []),
+      ]);
+      advanceRaftIndex(dataDir, limit - REVISIONS_BELOW);
+      advanceTransaction(dataDir, limit - TRANSACTIONS_BELOW);
+    }
+    if (bump > 0) load.skipTo(saved + bump);
+    this.skipped += bump;
+    await members.start();
+    if (bump === 0) assert.equal((await this.compareHashes(revision)).hash, hash, "the hash after a restore");
+    this.count("restores");
+    await until(() => load.isConnected);
+    load.resume();
+  }
+
+  /** A defragmentation would number the transactions anew, so there is none until all have passed. */
+  private async cross(limit: number) {
+    for (const member of this.members.all) {
+      await until(async () => {
+        this.mustRunAll();
+        const { raftAppliedIndex, header } = await call(member, "Maintenance/Status");
+        const counters = [raftAppliedIndex, header.revision, transactionOf(member.dataDir)];
+        return counters.every((counter) => Number(counter) > limit);
+      });
+    }
+    await this.compareHashes();
+  }
+
+  private async drain() {
+    const { load } = this;
+    load.pause();
+    await until(() => load.writeLagMs === 0 && load.eventLagMs === 0).catch((error) => {
+      throw new Error(`the load has not drained: ${load.watchFaults().join("; ")}`, { cause: error });
+    });
+    assert.deepEqual(load.watchFaults(), []);
+  }
+
+  private checkWrites(when: string) {
+    const { errors, failedWrites } = this.load.tally;
+    assert.ok(!errors.has(LOST_WRITE), LOST_WRITE);
+    for (const [error, times] of errors) log(`${when}, ${times} times: ${error}`);
+    this.count(`writes that failed ${when}`, failedWrites);
+    this.load.tally = new Tally();
+  }
+
+  private sample() {
+    this.mustRunAll();
+    for (const member of this.members.all) {
+      for (const [resource, [measure]] of Object.entries(RESOURCES)) {
+        const name = `${member.name} ${resource}`;
+        if (!this.samples.has(name)) this.samples.set(name, []);
+        this.samples.get(name)!.push(measure(member));
+      }
+    }
+  }
+
+  private mustRunAll() {
+    for (const member of this.members.all) if (!member.isRunning) throw new Error(describeExit(member));
+  }
+
+  private anyMember() {
+    const { all } = this.members;
+    return all[randomInt(all.length)]!;
+  }
+
+  private count(what: string, times = 1) {
+    this.totals.set(what, (this.totals.get(what) ?? 0) + times);
+  }
+}
+
+async function call({ clientUrl }: Member, method: string, request: object = {}) {
+  const channel = new Channel([clientUrl]);
+  try {
+    await until(() => channel.isReady, { intervalMs: 2 });
+    return await channel.unary(method, request);
+  } finally {
+    channel.close();
+  }
+}

@@ -1,0 +1,17 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { trendOf } from "./trend.ts";
+
+/** A warm-up, and then a sawtooth that rises by `leak` with each sample. */
+function series(count: number, leak: number) {
+  return Array.from({ length: count }, (_, i) => Math.min(10 * i, 300) + 20 * (i % 7) + leak * i);
+}
+
+test("a sawtooth after a warm-up is flat, and a planted leak below its teeth is not", () => {
+  assert.equal(trendOf(series(400, 0), 5).verdict, "flat");
+  assert.equal(trendOf(series(400, 0.3), 5).verdict, "grows");
+});
+
+test("too few samples show no trend", () => {
+  assert.equal(trendOf(series(40, 0), 5).verdict, "unknown");
+});
