@@ -1,9 +1,18 @@
 /** A follower that has missed more entries than the leader keeps in memory, with default flags. */
 import assert from "node:assert/strict";
-import { readdirSync, truncateSync } from "node:fs";
+import { readdirSync, rmSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { Cluster, etcdctl, type Member, ours, until, upstream, withoutUpstream } from "@etcd-ts/harness";
+import {
+  Cluster,
+  etcdctl,
+  type Member,
+  mustRun,
+  ours,
+  until,
+  upstream,
+  withoutUpstream,
+} from "@etcd-ts/harness";
 import { KvClient } from "../../fixtures/kv-client.ts";
 
 const BATCH = 500;
@@ -97,4 +106,33 @@ test("a damaged segment is reported, and the follower gets a snapshot", async (t
   await mustCatchUp(follower, leader);
   assert.match(leader.log, /"warn".*failed to read the WAL for a lagging follower.*\.wal, offset \d+/);
   assert.equal(await leader.metric("etcd_server_catch_up_read_failures_total"), 1);
+});
+
+test("a follower gets a snapshot if the missed entries might not fit into the quota", async (t) => {
+  const { leader, follower } = await withAbsentFollower(t, 100, ["--quota-backend-bytes=100000000"]);
+  await mustCatchUp(follower, leader);
+  assert.match(leader.log, /lagging follower needs a snapshot.*the quota is almost used up/);
+});
+
+test("a member that returns with its data from before a restore gets a snapshot", async (t) => {
+  const cluster = await Cluster.create(3);
+  t.after(() => cluster.dispose());
+  await cluster.start();
+  const [first, second, stale] = cluster.members as [Member, Member, Member];
+  const backup = join(first.dataDir, "../backup.db");
+  await etcdctl(first, "snapshot", "save", backup);
+  await etcdctl(stale, "put", "after", "the backup");
+  for (const member of [stale, second, first]) await member.stop();
+  for (const { name, dataDir, peerUrl, initialCluster } of [first, second]) {
+    rmSync(dataDir, { recursive: true });
+    await mustRun(ours("etcdutl"), [
+      ...["snapshot", "restore", backup, `--name=${name}`, `--data-dir=${dataDir}`],
+      ...[`--initial-cluster=${initialCluster}`, `--initial-advertise-peer-urls=${peerUrl}`],
+    ]);
+  }
+  await Promise.all([first.start(), second.start()]);
+  const leader = await cluster.leader(first);
+  await putMany(leader, "missed", MISSED_ENTRIES, 100);
+  await mustCatchUp(stale, leader);
+  assert.match(first.log + second.log, /lagging follower needs a snapshot.*the member is new/);
 });

@@ -2,8 +2,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { mustRun, ROOT, withoutUpstream } from "@etcd-ts/harness";
+import { ROOT, runCommand, withoutUpstream } from "@etcd-ts/harness";
 
+const TOO_SHORT_FOR_A_TREND = 2;
 const skip = withoutUpstream("etcdutl");
 const env = { ETCD_UPSTREAM_DIR: process.env.ETCD_UPSTREAM_DIR ?? "" };
 
@@ -11,7 +12,12 @@ test("revisions, raft indexes, transactions and stream IDs cross their 31- and 3
   skip,
 }, async () => {
   const words = ["--no-build", "dev/tools/src/soak/main.ts", "--revisions=600000", "--restores=1"];
-  const output = await mustRun(join(ROOT, "scripts/run"), words, { cwd: ROOT, env });
+  const {
+    code,
+    stdout: output,
+    stderr,
+  } = await runCommand(join(ROOT, "scripts/run"), words, { cwd: ROOT, env });
+  assert.equal(code, TOO_SHORT_FOR_A_TREND, stderr);
   assert.match(output, /^ +2 restores$/m);
   assert.match(output, /^ +[1-9]\d* connections that ran out of stream IDs$/m);
 });

@@ -22,7 +22,7 @@ for (let seed = 1; seed <= (IS_LONG ? 20 : 2); seed++) {
   test(`followers catch up from the WAL while leaders change and segments are damaged, seed ${seed}`, () => {
     const { faults, counts } = runCatchUps(seed);
     assert.deepEqual(faults, []);
-    assert.match(counts.describe(), /reads: /);
+    assert.match(counts.describe(), /reads: entries/);
   });
 }
 

@@ -2,6 +2,7 @@
  * `npm run soak`: many revisions of the Kubernetes load, with compactions, kills, defragmentations,
  * backups and restores, across the 31- and 32-bit limits of all counters. It needs Linux and
  * `npm run upstream`. The exit code is 1 after a fault, or if a resource of one of our members grows.
+ * It is 2 if the run was too short to tell.
  *
  *     --revisions N        (10000000)
  *     --members A,…        ours, upstream, or the path of an etcd, for each member (ours)
@@ -46,6 +47,7 @@ try {
     const figures = medians.map((value) => value.toFixed(0)).join(", ") || "too few samples";
     console.log(`${name}${isUpstream ? " (upstream)" : ""}: ${verdict} (${figures})`);
     if (verdict === "grows" && !isUpstream) process.exitCode = 1;
+    else if (verdict === "unknown") process.exitCode ??= 2;
   }
 } finally {
   await members.dispose();

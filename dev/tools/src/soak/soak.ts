@@ -3,7 +3,8 @@
  * defragmentations and backups. The load checks every write and every watch event.
  *
  * The first part has kills and restores, and each restore sets the counters just below a limit. The
- * second part has neither, because a restart would hide a leak.
+ * second part has neither, because a restart would hide a leak. The third has no defragmentations
+ * either, because they would hide a leak of pages.
  */
 import assert from "node:assert/strict";
 import { randomInt } from "node:crypto";
@@ -63,11 +64,12 @@ export async function soak(members: Members, revisions: number, restores: number
 class Soak {
   readonly load: KubernetesLoad;
   private readonly totals = new Map<string, number>();
-  private readonly samples = new Map<string, number[]>();
+  private readonly trends = new Map<string, Trend>();
   private readonly backupPath: string;
   /** The revisions that restores have skipped. */
   private skipped = 0;
   private steps = 0;
+  private defragments = true;
   private loggedAtMs = 0;
 
   constructor(private readonly members: Members) {
@@ -92,18 +94,34 @@ class Soak {
     await this.drain();
     this.checkWrites("near a kill or restore");
     load.resume();
-    while (this.revisions < revisions) {
-      await this.step();
-      assert.deepEqual([...load.tally.errors], [], "a call failed without a fault");
-      this.sample();
-    }
+    await this.measure("with defragmentations", (revisions * (1 + SHARE_WITH_FAULTS)) / 2);
+    this.defragments = false;
+    await this.measure("without defragmentations", revisions);
     await this.drain();
+    assert.deepEqual([...load.tally.errors], [], "a call failed without a fault");
     await this.backUp();
     this.count("revisions", this.revisions);
     this.count("connections that ran out of stream IDs", load.exhaustedConnections);
-    const slackOf = (name: string) => RESOURCES[name.slice(name.indexOf(" ") + 1)]![1];
-    const trends = [...this.samples].map(([name, all]) => [name, trendOf(all, slackOf(name))] as const);
-    return { totals: this.totals, trends: new Map(trends) };
+    return { totals: this.totals, trends: this.trends };
+  }
+
+  /** Samples the resources of all members until the revision count is `end`. */
+  private async measure(part: string, end: number) {
+    const series = this.members.all.flatMap((member) =>
+      Object.entries(RESOURCES).map(([resource, [measure, slack]]) => ({
+        name: `${member.name} ${resource}, ${part}`,
+        sample: () => measure(member),
+        slack,
+        samples: [] as number[],
+      })),
+    );
+    while (this.revisions < end) {
+      await this.step();
+      assert.deepEqual([...this.load.tally.errors], [], "a call failed without a fault");
+      this.mustRunAll();
+      for (const { samples, sample } of series) samples.push(sample());
+    }
+    for (const { name, samples, slack } of series) this.trends.set(name, trendOf(samples, slack));
   }
 
   private get revisions() {
@@ -114,7 +132,7 @@ class Soak {
     this.steps++;
     const pause = sleep(STEP_MS);
     await this.compact();
-    if (this.steps % DEFRAGMENT_STEPS === 0) await this.defragment(this.anyMember());
+    if (this.defragments && this.steps % DEFRAGMENT_STEPS === 0) await this.defragment(this.anyMember());
     if (this.steps % BACKUP_STEPS === 0) await this.backUp();
     await pause;
     if (performance.now() - this.loggedAtMs < LOG_INTERVAL_MS) return;
@@ -131,13 +149,21 @@ class Soak {
     const operation = randomInt(2) === 0 ? this.compact() : this.defragment(member);
     const interrupted = operation.catch(() => this.count("operations that a kill interrupted"));
     await sleep(randomInt(200));
+    await this.killAndRestart(member, interrupted);
+  }
+
+  private async killAndRestart(member: Member, interrupted?: Promise<void>) {
+    const { all } = this.members;
+    const catchUpsBefore = all.map(catchUpsOf);
     await member.stop("SIGKILL");
     this.count("kills");
-    if (this.members.all.length > 1) await sleep(randomInt(ABSENCE_MS_MAX));
+    if (all.length > 1) await sleep(randomInt(ABSENCE_MS_MAX));
     await this.members.launch(member);
     await interrupted;
     await until(() => this.load.isConnected);
     await this.compareHashes();
+    if (all.some((other, i) => other !== member && catchUpsOf(other) > catchUpsBefore[i]!))
+      this.count("kills after which the leader sent its WAL");
   }
 
   /** A compaction that overtook a watch would cancel it, which is no fault of the server. */
@@ -208,7 +234,7 @@ class Soak {
     load.resume();
   }
 
-  /** A defragmentation would number the transactions anew, so there is none until all have passed. */
+  /** A defragmentation would number the transactions anew, so a start beyond the limit precedes it. */
   private async cross(limit: number) {
     for (const member of this.members.all) {
       await until(async () => {
@@ -218,7 +244,7 @@ class Soak {
         return counters.every((counter) => Number(counter) > limit);
       });
     }
-    await this.compareHashes();
+    await this.killAndRestart(this.anyMember());
   }
 
   private async drain() {
@@ -238,17 +264,6 @@ class Soak {
     this.load.tally = new Tally();
   }
 
-  private sample() {
-    this.mustRunAll();
-    for (const member of this.members.all) {
-      for (const [resource, [measure]] of Object.entries(RESOURCES)) {
-        const name = `${member.name} ${resource}`;
-        if (!this.samples.has(name)) this.samples.set(name, []);
-        this.samples.get(name)!.push(measure(member));
-      }
-    }
-  }
-
   private mustRunAll() {
     for (const member of this.members.all) if (!member.isRunning) throw new Error(describeExit(member));
   }
@@ -261,6 +276,10 @@ class Soak {
   private count(what: string, times = 1) {
     this.totals.set(what, (this.totals.get(what) ?? 0) + times);
   }
+}
+
+function catchUpsOf({ log }: Member) {
+  return log.split("sending entries from the WAL").length - 1;
 }
 
 async function call({ clientUrl }: Member, method: string, request: object = {}) {

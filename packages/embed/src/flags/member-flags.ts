@@ -140,9 +140,14 @@ export const TUNING_FLAGS = {
   "downgrade-check-time": flag(DURATION, 5 * SECOND, "Interval of downgrade status checks (0: none).", {
     since: "3.6",
   }),
-  "snapshot-catchup-entries": flag(UINT64, 5000, "Entries kept behind a snapshot for slow followers.", {
-    since: "3.6",
-  }),
+  "snapshot-catchup-entries": flag(
+    UINT64,
+    5000,
+    "Entries kept in memory for slow followers. If lowered, none are sent from the WAL.",
+    {
+      since: "3.6",
+    },
+  ),
 } as const;
 
 export const UNSAFE_FLAGS = {

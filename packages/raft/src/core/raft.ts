@@ -938,6 +938,8 @@ export class Raft {
     const isCompacted = this.config.compactedEntries !== undefined && this.log.term(probe) === TERM_COMPACTED;
     const isDecreased = progress.maybeDecreaseTo(index, isCompacted ? progress.match : probe);
     if (!isDecreased) return;
+    // The follower has committed another entry there, in a cluster from before a restore.
+    if (isCompacted && index === progress.match) return void this.maybeSendSnapshot(progress);
     this.logger.debug(`${this.name} decreased progress of ${from} to [${progress.describe()}]`);
     if (progress.state === "StateReplicate") progress.becomeProbe();
     this.sendAppend(progress);
@@ -1100,7 +1102,8 @@ export class Raft {
   /** Serves a follower whose next entry is compacted. Returns false if nothing was sent. */
   private maybeSendCompacted(progress: Progress): boolean {
     const { compactedEntries, messageBytesMax } = this.config;
-    if (compactedEntries === undefined || !progress.recentActive) return this.maybeSendSnapshot(progress);
+    if (compactedEntries === undefined) return this.maybeSendSnapshot(progress);
+    if (!progress.recentActive) return false;
     const previous = progress.next - 1;
     // Nothing is known of this follower's log. It responds to a probe at index 0 with its commit
     // index, up to which all logs match.

@@ -15,7 +15,7 @@ import type { Persistence } from "./persistence.ts";
 /**
  * A member without others makes a snapshot after this many bytes of entries, because a start must
  * read and check all entries after the last snapshot, and entries can be large. A member with
- * others waits for `bytesMax`: after a restart, it has no earlier entries for slow followers.
+ * others waits for `bytesMax`: each snapshot lets the WAL purge entries that a follower may need.
  */
 const BYTES_MAX_ALONE = 16 * 1024 * 1024;
 

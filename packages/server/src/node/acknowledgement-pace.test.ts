@@ -1,38 +1,59 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Message, MessageType } from "@etcd-ts/proto";
+import { Entry, EntryType, Message, MessageType } from "@etcd-ts/proto";
 import { AcknowledgementPace } from "./acknowledgement-pace.ts";
 
+const ENTRY_BYTES = 10_000;
 const message = (type: MessageType, fields: Partial<Message>) => Object.assign(new Message(type), fields);
-const acknowledgement = (index: number) => message(MessageType.AppResp, { index });
+const acknowledgement = (index: number, term = 1) => message(MessageType.AppResp, { index, term });
 
-function behindCommit(commit: number): AcknowledgementPace {
-  const pace = new AcknowledgementPace(100);
-  pace.onAppend(message(MessageType.App, { index: 10, commit }));
+function appendOf(index: number, commit: number): Message {
+  const entry = new Entry(EntryType.Normal, 1, index, new Uint8Array(ENTRY_BYTES));
+  return message(MessageType.App, { entries: [entry], commit });
+}
+
+/** The backlog has room for two entries. The follower accepts the entries 1 to 5. */
+function afterAppends(commit: number, pace = new AcknowledgementPace(2.5 * ENTRY_BYTES)) {
+  for (let index = 1; index <= 5; index++)
+    pace.onAppend(appendOf(index, commit), Math.min(index - 1, commit), Math.min(index, commit));
   return pace;
 }
 
-test("a follower that is far behind acknowledges entries when it has applied them", () => {
-  const pace = behindCommit(1000);
-  for (const index of [20, 30, 30, 40]) assert.equal(pace.maybeHold(acknowledgement(index), 10), true);
+test("a follower that is far behind delays its acknowledgement until its backlog has room", () => {
+  const pace = afterAppends(1000);
+  for (const index of [4, 5, 4]) assert.equal(pace.maybeHold(acknowledgement(index)), true);
   assert.deepEqual(
-    [19, 35, 35, 40].map((applied) => pace.takeApplied(applied)?.index),
-    [undefined, 30, undefined, 40],
+    [2, 3, 4].map((applied) => pace.onApplied(applied)?.index),
+    [undefined, 5, undefined],
   );
+  assert.equal(pace.maybeHold(acknowledgement(5)), false);
 });
 
-test("a follower delays no rejection, and no acknowledgement near the commit index", () => {
-  const pace = behindCommit(1000);
-  assert.equal(pace.maybeHold(message(MessageType.AppResp, { index: 20, reject: true }), 10), false);
-  assert.equal(pace.maybeHold(acknowledgement(900), 10), false);
+test("a follower delays no rejection, and no acknowledgement that a commit waits for", () => {
+  const pace = afterAppends(4);
+  assert.equal(pace.maybeHold(acknowledgement(4)), true);
+  assert.equal(pace.maybeHold(message(MessageType.AppResp, { index: 4, reject: true })), false);
+  assert.equal(pace.maybeHold(acknowledgement(5)), false);
+});
+
+test("the commit index of rejected appends delays no acknowledgement", () => {
+  const pace = new AcknowledgementPace(2.5 * ENTRY_BYTES);
+  for (let index = 900; index < 910; index++) pace.onAppend(appendOf(index, 1000), 3, 3);
+  assert.equal(pace.maybeHold(acknowledgement(20, 2)), false);
+});
+
+test("the acknowledgement for a new leader replaces that for its predecessor", () => {
+  const pace = afterAppends(1000);
+  pace.maybeHold(acknowledgement(5, 1));
+  pace.maybeHold(acknowledgement(5, 2));
+  assert.equal(pace.onApplied(5)?.term, 2);
 });
 
 test("a follower delays no acknowledgement between a snapshot and the end of its catch-up", () => {
-  const pace = behindCommit(1000);
+  const pace = new AcknowledgementPace(2.5 * ENTRY_BYTES);
   pace.onSnapshot();
-  pace.onAppend(message(MessageType.App, { index: 500, commit: 1000 }));
-  assert.equal(pace.maybeHold(acknowledgement(600), 500), false);
-  pace.onAppend(message(MessageType.App, { index: 1000, commit: 1000 }));
-  pace.onAppend(message(MessageType.App, { index: 1000, commit: 2000 }));
-  assert.equal(pace.maybeHold(acknowledgement(1100), 1000), true);
+  assert.equal(afterAppends(1000, pace).maybeHold(acknowledgement(5)), false);
+  pace.onAppend(appendOf(6, 5), 5, 5);
+  for (let index = 7; index < 12; index++) pace.onAppend(appendOf(index, 1000), index - 1, index);
+  assert.equal(pace.maybeHold(acknowledgement(11)), true);
 });

@@ -1,54 +1,66 @@
 /**
  * Flow control for a follower that is far behind. A leader can send its WAL faster than entries are
- * applied, and they would pile up in memory. So such a follower acknowledges entries only when it
- * has applied them, and the leader's window limits the backlog. These entries are committed
- * already, so no write waits for the acknowledgement.
+ * applied, and they would pile up in memory. So a follower with a large backlog delays its
+ * acknowledgement, and the leader's window stops the appends.
+ *
+ * Invariant: the backlog has only entries that this member knows to be committed. It therefore
+ * drains without the leader, and a delayed acknowledgement never waits for itself.
  */
 
 import { type Message, MessageType } from "@etcd-ts/proto";
 
+/** The memory of an entry besides its data. */
+const ENTRY_OVERHEAD_BYTES = 256;
+
 export class AcknowledgementPace {
-  /** The highest commit index of any leader's append. */
-  private leaderCommit = 0;
+  /** The unapplied appends that were committed when they arrived. `index` is their last entry's. */
+  private backlog: { readonly index: number; readonly bytes: number }[] = [];
+  private backlogBytes = 0;
   /**
    * Whether this member has not caught up since it got a snapshot. An upstream leader keeps the
    * entries after one only briefly, and would send the next snapshot to a member that delays them.
    */
   private followsSnapshot = false;
-  /** Their indexes ascend. */
-  private held: Message[] = [];
+  /** The last delayed acknowledgement, which covers the earlier ones. */
+  private held: Message | undefined;
 
-  /** A member that lags by no more than `lagEntriesMax` is never delayed. */
-  constructor(private readonly lagEntriesMax: number) {}
+  constructor(private readonly backlogBytesMax: number) {}
 
-  onAppend({ commit, index, entries }: Message): void {
-    this.leaderCommit = Math.max(this.leaderCommit, commit);
-    if (!this.isFarBehind(index + entries.length)) this.followsSnapshot = false;
+  /** The indexes are this member's commit index before and after raft has processed the append. */
+  onAppend({ entries, commit }: Message, committedBefore: number, committed: number): void {
+    const index = entries.at(-1)?.index ?? 0;
+    const isCurrent = index > commit && committed >= commit;
+    if (isCurrent) this.followsSnapshot = false;
+    if (this.followsSnapshot || index <= committedBefore || index > committed) return;
+    let bytes = 0;
+    for (const { data } of entries) bytes += ENTRY_OVERHEAD_BYTES + (data?.length ?? 0);
+    this.backlog.push({ index, bytes });
+    this.backlogBytes += bytes;
   }
 
   onSnapshot(): void {
     this.followsSnapshot = true;
-    this.held = [];
+    this.backlog = [];
+    this.backlogBytes = 0;
+    this.held = undefined;
   }
 
   /** Returns false if the response is to be sent now. */
-  maybeHold(response: Message, appliedIndex: number): boolean {
-    const { type, reject, index } = response;
-    if (type !== MessageType.AppResp || reject || index <= appliedIndex) return false;
-    if (this.followsSnapshot || !this.isFarBehind(index)) return false;
-    // Each heartbeat can lead to an empty append, and so to the same response again.
-    if (index > (this.held.at(-1)?.index ?? 0)) this.held.push(response);
+  maybeHold(response: Message): boolean {
+    const { type, reject, index, term } = response;
+    if (type !== MessageType.AppResp || reject || this.backlogBytes <= this.backlogBytesMax) return false;
+    if (index > this.backlog.at(-1)!.index) return false;
+    if (this.held?.term !== term || index > this.held.index) this.held = response;
     return true;
   }
 
-  /** Returns the last held response whose entries are applied. It covers the earlier ones. */
-  takeApplied(appliedIndex: number): Message | undefined {
-    let due: Message | undefined;
-    while (this.held.length > 0 && this.held[0]!.index <= appliedIndex) due = this.held.shift();
+  /** Returns the delayed acknowledgement when the backlog has room again. */
+  onApplied(index: number): Message | undefined {
+    while (this.backlog.length > 0 && this.backlog[0]!.index <= index)
+      this.backlogBytes -= this.backlog.shift()!.bytes;
+    if (this.backlogBytes > this.backlogBytesMax) return undefined;
+    const due = this.held;
+    this.held = undefined;
     return due;
-  }
-
-  private isFarBehind(index: number): boolean {
-    return this.leaderCommit - index > this.lagEntriesMax;
   }
 }

@@ -85,6 +85,8 @@ const SILENCE_MS_MAX = 10_000;
  */
 const BOOTSTRAP_TERM = 1;
 const USUAL_WAL_BYTES = DEFAULT_WAL_OPTIONS.segmentsMax * DEFAULT_WAL_OPTIONS.segmentSizeBytes;
+/** The WAL measures a lag in segments, and always serves the last two. */
+const LAG_BYTES_MIN = 2 * DEFAULT_WAL_OPTIONS.segmentSizeBytes;
 
 export class CatchUps implements CompactedEntries {
   /** This is far less than the queue of a peer's stream, beyond which messages are dropped. */
@@ -93,8 +95,10 @@ export class CatchUps implements CompactedEntries {
   private readonly reads = new Map<bigint, CatchUpCommand>();
   /** For each follower, the index after which the WAL has failed to serve it. */
   private readonly unavailable = new Map<bigint, number>();
-  /** The index of the last snapshot of each follower that has not caught up since. */
-  private readonly snapshots = new Map<bigint, number>();
+  /** The last snapshot of each follower that has not caught up since. */
+  private readonly snapshots = new Map<bigint, { readonly index: number; hasArrived: boolean }>();
+  /** For each member, the last commit index at which it had not published its attributes. */
+  private readonly unpublishedUntil = new Map<bigint, number>();
   private absences: Absence[] = [];
 
   /** `quotaBytes` may be Infinity. */
@@ -115,6 +119,11 @@ export class CatchUps implements CompactedEntries {
       return appendOf(page, index, bytesMax);
     if (index === 0 || this.unavailable.get(follower) === index) return "unavailable";
     if (this.reads.has(follower)) return "reading";
+    const reason = this.reasonForSnapshot(follower, index);
+    if (reason !== undefined) {
+      this.fallBack(follower, index, reason, false);
+      return "unavailable";
+    }
     const read: CatchUpCommand = {
       follower,
       index,
@@ -126,6 +135,17 @@ export class CatchUps implements CompactedEntries {
     this.reads.set(follower, read);
     context.effects.catchUpReads.push(read);
     return "reading";
+  }
+
+  /**
+   * A restore keeps the IDs and numbers the log anew, so a member with its former data can have the
+   * same index and term as the leader, and other entries. A restore also forgets what the members
+   * have published. So a log counts as this cluster's only from the member's first publication on.
+   */
+  private reasonForSnapshot(follower: bigint, index: number): string | undefined {
+    if (this.snapshots.get(follower)?.hasArrived) return undefined;
+    if (index < (this.unpublishedUntil.get(follower) ?? 0)) return "the member is new";
+    return this.quotaShareBytes < LAG_BYTES_MIN ? "the quota is almost used up" : undefined;
   }
 
   onRead(follower: bigint, result: CatchUpResult): void {
@@ -168,12 +188,16 @@ export class CatchUps implements CompactedEntries {
    * could fail each time, and the follower would never catch up.
    */
   onSnapshot(follower: bigint, index: number): boolean {
-    const previous = this.snapshots.get(follower) ?? Number.POSITIVE_INFINITY;
-    const isRepeated = (this.context.raft.progressOf(follower)?.match ?? 0) >= previous;
+    const isRepeated = this.snapshots.get(follower)?.hasArrived ?? false;
     // A transfer that fails must not hide the earlier one.
-    if (!isRepeated) this.snapshots.set(follower, index);
+    if (!isRepeated) this.snapshots.set(follower, { index, hasArrived: false });
     this.catchUps.delete(follower);
     return this.mode === "retain" && !isRepeated;
+  }
+
+  onSnapshotArrived(follower: bigint): void {
+    const snapshot = this.snapshots.get(follower);
+    if (snapshot !== undefined) snapshot.hasArrived = true;
   }
 
   /** How a follower of this leader is catching up. Undefined if it is not. */
@@ -183,7 +207,7 @@ export class CatchUps implements CompactedEntries {
   }
 
   onTick(): void {
-    const { raft, nowMs, memberLogger } = this.context;
+    const { raft, nowMs, membership, memberLogger } = this.context;
     const hasCaughtUp = (follower: bigint) =>
       (raft.progressOf(follower)?.match ?? -1) >= raft.compacted.index;
     for (const [follower, { firstIndex, beganAtMs, page, usedAtMs }] of this.catchUps) {
@@ -195,6 +219,8 @@ export class CatchUps implements CompactedEntries {
       for (const follower of byFollower.keys())
         if (raft.progressOf(follower) === undefined || hasCaughtUp(follower)) byFollower.delete(follower);
     }
+    for (const { id, clientUrls } of membership.list())
+      if (clientUrls.length === 0) this.unpublishedUntil.set(id, raft.committedIndex);
     if (this.mode === "retain") this.trackAbsences();
   }
 
@@ -209,7 +235,7 @@ export class CatchUps implements CompactedEntries {
     const { raft, backend } = this.context;
     const members = this.others.flatMap((id) => {
       const match = raft.progressOf(id)?.match ?? 0;
-      const known = Math.max(match, this.snapshots.get(id) ?? 0);
+      const known = Math.max(match, this.snapshots.get(id)?.index ?? 0);
       const absences = this.absences.filter(({ member }) => member === id);
       const indexes = known > 0 ? [known] : absences.map(({ index }) => index);
       return indexes.map((index) => ({ index, lagBytesMax: this.lagBytesMax(id) }));
@@ -220,13 +246,20 @@ export class CatchUps implements CompactedEntries {
 
   /**
    * The most that is sent to a member as entries. Beyond the size of the database, a snapshot is
-   * cheaper. The member applies them faster than its compactions free pages, so they must also fit
-   * into the quota, with a margin for the overhead of pages. After a snapshot there is no choice.
+   * cheaper. After a snapshot there is no choice.
    */
   private lagBytesMax(member: bigint): number {
     const { size } = this.context.backend;
     if (this.snapshots.has(member)) return Math.max(size, USUAL_WAL_BYTES);
-    return Math.min(size, (this.quotaBytes - size) / 2);
+    return Math.min(size, this.quotaShareBytes);
+  }
+
+  /**
+   * A member applies missed entries faster than its compactions free pages, so they must fit into
+   * the quota, with a margin for the overhead of pages.
+   */
+  private get quotaShareBytes(): number {
+    return (this.quotaBytes - this.context.backend.size) / 2;
   }
 
   private trackAbsences(): void {

@@ -52,6 +52,8 @@ const TRIM_ENTRIES_MAX = 1000;
 /** The size of the log is measured whenever it has grown by this share of its limit. */
 const MEASURE_SHARE = 1 / 8;
 const INFLIGHT_MESSAGES_MAX = 512;
+/** A follower that catches up slows its leader down when this many full appends are unapplied. */
+const BACKLOG_APPENDS_MAX = 32;
 /**
  * How long a response counts as contact with its sender. A successor extends leases by two election
  * timeouts (`former-leaders.ts`). The rest allows for the time that the response took.
@@ -133,7 +135,7 @@ export class RaftDriver {
     this.logBytesMax = start.logBytesMax ?? LOG_BYTES_RETAINED;
     const { compactedEntries } = sink;
     this.pace = new AcknowledgementPace(
-      compactedEntries === undefined ? Number.POSITIVE_INFINITY : start.snapshotCatchupEntries,
+      compactedEntries === undefined ? Number.POSITIVE_INFINITY : BACKLOG_APPENDS_MAX * sink.appendBytesMax,
     );
     this.sink = sink;
     this.storage = storageOf(start);
@@ -339,10 +341,11 @@ export class RaftDriver {
       return this.sink.raftLogger.warn(`ignored a message from ${message.from.toString(16)}: ${fault}`);
     if (message.type === MessageType.Prop) return this.sink.onForwarded(message.entries, message.term);
     this.recordResponse(message);
+    const committedBefore = this.committedIndex;
     this.node.step(message);
     if (message.from !== this.leader) return;
     this.leaderHeardAtMs = this.sink.nowMs;
-    if (message.type === MessageType.App) this.pace.onAppend(message);
+    if (message.type === MessageType.App) this.pace.onAppend(message, committedBefore, this.committedIndex);
   }
 
   private recordResponse({ type, term, from }: Message): void {
@@ -409,7 +412,7 @@ export class RaftDriver {
     while (this.applying.length > 0 && this.applying[0]!.index <= index) {
       for (const response of this.applying.shift()!.message.responses) this.deliver(response);
     }
-    const acknowledgement = this.pace.takeApplied(index);
+    const acknowledgement = this.pace.onApplied(index);
     if (acknowledgement !== undefined) this.send(acknowledgement);
   }
 
@@ -529,7 +532,7 @@ export class RaftDriver {
 
   private deliver(response: Message): void {
     if (response.to === this.memberId) return void this.node.step(response);
-    const isHeld = this.pace.maybeHold(response, this.node.raft.log.applied);
+    const isHeld = this.pace.maybeHold(response);
     if (!isHeld) this.send(response);
   }
 

@@ -71,6 +71,7 @@ export class TurnLoop {
         return this.after(() => member.peerCalls.onResponse(event.job, event.response));
       case "snapshot-sent":
         member.transfers.onEnd(event.to);
+        if (!event.failed) member.catchUps.onSnapshotArrived(event.to);
         return this.after(() => raft.reportSnapshot(event.to, event.failed));
       case "database-received":
         return this.after(() => member.onDatabaseReceived(event.received));

@@ -374,7 +374,7 @@ export class KubernetesLoad {
     } else if (write.hasSucceeded) {
       this.revision = Math.max(this.revision, write.revision);
       for (const watch of watches) watch.onAcknowledged(write.revision, dueMs);
-    } else if (!write.mayConflict) {
+    } else if (!write.mayConflict || isOlder(write.foundRevision, resource.revisions[object]!)) {
       this.countFailedWrite(LOST_WRITE);
     }
     if (object >= resource.count) return;
@@ -476,6 +476,11 @@ class Write implements Call, Visitor {
   onBytes() {}
 
   onLeave() {}
+}
+
+/** An absent object has revision 0, and may have been deleted by a write that seemed to fail. */
+function isOlder(foundRevision: number, acknowledgedRevision: number) {
+  return foundRevision > 0 && foundRevision < acknowledgedRevision;
 }
 
 /** The numbers below `count`, in an order that is the same in each run. */
