@@ -115,7 +115,7 @@ test("a follower gets a snapshot if the missed entries might not fit into the qu
 });
 
 test("a member that returns with its data from before a restore gets a snapshot", async (t) => {
-  const cluster = await Cluster.create(3);
+  const cluster = await Cluster.create(3, { program: ours("etcd") });
   t.after(() => cluster.dispose());
   await cluster.start();
   const [first, second, stale] = cluster.members as [Member, Member, Member];
