@@ -91,6 +91,8 @@ test("all members keep the WAL for an absent one, so that a new leader serves it
   await leader.stop();
   await mustCatchUp(follower, other);
   assert.deepEqual(snapshotLinesOf(other), []);
+  await leader.start();
+  await until(() => segmentsOf(leader).length === 5);
 });
 
 test("an explicit --max-wals is obeyed, and the absent member gets a snapshot", async (t) => {
@@ -134,5 +136,5 @@ test("a member that returns with its data from before a restore gets a snapshot"
   const leader = await cluster.leader(first);
   await putMany(leader, "missed", MISSED_ENTRIES, 100);
   await mustCatchUp(stale, leader);
-  assert.match(first.log + second.log, /lagging follower needs a snapshot.*the member is new/);
+  assert.match(first.log + second.log, /lagging follower needs a snapshot.*before this leader first saw it/);
 });

@@ -5,11 +5,13 @@
  */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { Member, ours } from "@etcd-ts/harness";
+import { Member, ours, until } from "@etcd-ts/harness";
+import { Entry, EntryType } from "@etcd-ts/proto";
+import { RealDisk, Wal, WalThread } from "@etcd-ts/storage";
 import { KvClient } from "../../fixtures/kv-client.ts";
 
 const SMALL = "24m";
@@ -26,6 +28,32 @@ describe("a full device", { skip }, () => {
   // The next segment of the log is created in advance.
   test("a WAL device without space for the spare segment stops the member and loses no acknowledged write", () =>
     filled((member) => join(member.dataDir, "..", "log")));
+
+  test("a quiet WAL gives up what it keeps for a member when another file fills the device", async (t) => {
+    const device = mkdtempSync(join(tmpdir(), "etcd-e2e-mount-"));
+    mustMount("-t", "tmpfs", "-o", "size=40m", "tmpfs", device);
+    const directory = join(device, "wal");
+    const owner = { nodeId: 1n, clusterId: 1n };
+    const wal = Wal.create(new RealDisk(), directory, owner, { segmentSizeBytes: 1e6 });
+    let synced = 0;
+    const thread = new WalThread(wal, { onSynced: (upTo) => (synced = upTo), onFailure: assert.fail });
+    t.after(async () => {
+      await new Promise<void>((resolve) => thread.close(resolve));
+      spawnSync("umount", [device]);
+      rmSync(device, { recursive: true });
+    });
+    const retention = { members: [{ index: 1, lagBytesMax: Infinity }], reservedBytes: 0 };
+    for (let index = 1; index <= 20; index++) {
+      thread.batch.addEntry(new Entry(EntryType.Normal, 1, index, Buffer.alloc(1e6)));
+      const batch = thread.append();
+      thread.release(index, retention);
+      await until(() => synced === batch, { intervalMs: 1 });
+    }
+    const segments = () => readdirSync(directory).filter((name) => name.endsWith(".wal")).length;
+    assert.ok(segments() >= 20);
+    writeFileSync(join(device, "other"), Buffer.alloc(17e6));
+    await until(() => segments() === 5);
+  });
 });
 
 async function filled(where: (member: Member) => string): Promise<void> {

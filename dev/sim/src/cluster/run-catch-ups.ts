@@ -25,6 +25,7 @@ const BURST_WRITES = 10;
 const BURSTS_MAX = 30;
 const VALUE_BYTES = 150;
 const SEGMENT_BYTES = 8192;
+const TICKS_MS = 500;
 
 export interface CatchUpsResult {
   readonly faults: readonly string[];
@@ -72,6 +73,7 @@ class CatchUpsRun {
   run(): readonly string[] {
     const { script, random } = this;
     const { cluster } = script;
+    this.letMembersMeet();
     // A database smaller than the missed entries would be sent instead of them.
     this.write(BURSTS_MAX / 2);
     for (let round = 0; round < ROUNDS; round++) {
@@ -79,7 +81,10 @@ class CatchUpsRun {
       if (absent === script.leader) this.leaveStaleEntries(absent);
       absent.kill();
       cluster.network.heal();
-      this.write(random.below(BURSTS_MAX / 2));
+      // The usual segments must cover the writes until the followers notice the absence.
+      this.write(random.below(5));
+      script.until(() => cluster.members.every((it) => !it.simulated.member?.reachable.has(absent.id)));
+      this.write(random.below(BURSTS_MAX / 3));
       const overwritten = script.leader;
       this.leaveStaleEntries(overwritten);
       cluster.network.heal();
@@ -122,8 +127,16 @@ class CatchUpsRun {
     script.pass(random.below(500));
     cluster.network.heal();
     cluster.network.conditions = CALM;
+    this.letMembersMeet();
     this.write(2);
     script.untilEqual();
+  }
+
+  /** A member serves only logs that have grown since it first saw the others. */
+  private letMembersMeet(): void {
+    const { script } = this;
+    script.until(() => script.cluster.members.every(({ simulated }) => simulated.member!.isPublished));
+    script.pass(TICKS_MS);
   }
 
   /** Cuts the leader off with entries that its successor overwrites. */
@@ -190,10 +203,12 @@ class CatchUpsRun {
   private observe(member: Member): void {
     const { catchUps, onSnapshotWanted } = member;
     const { onRead } = catchUps;
-    let reason = "no read has failed";
+    let reason = "none was logged";
+    member.memberLogger.catchUpImpossible = (follower, index, why) => {
+      reason = `${why} (member ${follower.toString(16)} at ${index})`;
+    };
     catchUps.onRead = (follower, result) => {
       this.counts.add(`reads: ${result.kind === "unavailable" ? result.reason : result.kind}`);
-      if (result.kind !== "entries") reason = result.reason;
       onRead.call(catchUps, follower, result);
     };
     member.onSnapshotWanted = (message) => {

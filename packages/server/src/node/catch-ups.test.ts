@@ -7,44 +7,61 @@ import { type CatchUpContext, CatchUps } from "./catch-ups.ts";
 const FOLLOWER = 2n;
 const GIGABYTE = 2 ** 30;
 
-function leaderOf(quotaBytes = 8 * GIGABYTE) {
-  const follower = { id: FOLLOWER, peerUrls: [], isLearner: false, name: "", clientUrls: [] as string[] };
-  const raft = {
-    committedIndex: 10,
-    compacted: { index: 5000, term: 2 },
-    progressOf: () => ({ match: 0 }),
-  };
+/** The leader has first seen the follower at index 50, and has committed 10,000 entries. */
+function leaderOf(quotaBytes = 8 * GIGABYTE, isSeen = true) {
+  const raft = { committedIndex: 50, compacted: { index: 5000, term: 2 }, progressOf: () => ({ match: 0 }) };
+  const backend = { size: GIGABYTE };
   const context = {
     id: 1n,
     nowMs: 0,
+    isPublished: true,
     effects: { catchUpReads: [] },
     memberLogger: new MemberLogger(SILENT_LOGGER, 1n, 1n),
-    backend: { size: GIGABYTE },
-    membership: { list: () => [follower] },
-    reachable: { has: () => true },
+    membership: { list: () => [{ id: FOLLOWER }] },
+    reachable: { has: () => isSeen },
+    backend,
     raft,
   };
   const catchUps = new CatchUps(context as unknown as CatchUpContext, "retain", quotaBytes);
-  return { catchUps, follower, raft };
+  catchUps.onTick();
+  raft.committedIndex = 10_000;
+  const isServed = (index: number) => catchUps.after(FOLLOWER, index, Infinity) === "reading";
+  return { catchUps, raft, backend, isServed };
 }
 
-test("the WAL serves a member only from its first publication on, or after a snapshot", () => {
-  const { catchUps, follower, raft } = leaderOf();
-  raft.committedIndex = 1000;
-  catchUps.onTick();
-  follower.clientUrls.push("http://follower");
-  raft.committedIndex = 10_000;
-  catchUps.onTick();
-  assert.equal(catchUps.after(FOLLOWER, 999, Infinity), "unavailable");
+test("the WAL serves no log that ends before the leader first saw its member", () => {
+  assert.equal(leaderOf().isServed(49), false);
+  assert.equal(leaderOf().isServed(50), true);
+  assert.equal(leaderOf(8 * GIGABYTE, false).isServed(4000), false);
+});
+
+test("the WAL serves such a member once it has installed a snapshot", () => {
+  const { catchUps, isServed } = leaderOf(8 * GIGABYTE, false);
   catchUps.onSnapshot(FOLLOWER, 900);
-  assert.equal(catchUps.after(FOLLOWER, 900, Infinity), "unavailable");
+  assert.equal(isServed(901), false);
   catchUps.onSnapshotArrived(FOLLOWER);
-  assert.equal(catchUps.after(FOLLOWER, 901, Infinity), "reading");
+  assert.equal(isServed(899), false);
+  assert.equal(isServed(900), true);
 });
 
 test("the WAL serves no member if two segments might not fit into the quota", () => {
-  assert.equal(leaderOf(1.2 * GIGABYTE).catchUps.after(FOLLOWER, 100, Infinity), "unavailable");
-  assert.equal(leaderOf(1.3 * GIGABYTE).catchUps.after(FOLLOWER, 100, Infinity), "reading");
+  assert.equal(leaderOf(1.2 * GIGABYTE).isServed(100), false);
+  assert.equal(leaderOf(1.3 * GIGABYTE).isServed(100), true);
+});
+
+test("the quota of a member that has missed a defragmentation is judged by the earlier size", () => {
+  const { catchUps, raft, backend, isServed } = leaderOf(1.2 * GIGABYTE);
+  [raft.committedIndex, backend.size] = [1000, 1];
+  catchUps.onTick();
+  assert.equal(isServed(1000), false);
+  assert.equal(isServed(1001), true);
+});
+
+test("a million small entries are not sent in place of a small database", () => {
+  const { raft, backend, isServed } = leaderOf();
+  [raft.committedIndex, backend.size] = [1_000_000, 1];
+  assert.equal(isServed(100), false);
+  assert.equal(isServed(990_000), true);
 });
 
 test("a second snapshot does not rely on the WAL, even if the first is not acknowledged yet", () => {

@@ -39,6 +39,7 @@ export interface CatchUpCommand extends CatchUpRead {
 export interface CatchUpContext {
   readonly id: bigint;
   readonly nowMs: number;
+  readonly isPublished: boolean;
   readonly appendBytesMax: number;
   readonly effects: { readonly catchUpReads: CatchUpCommand[] };
   readonly memberLogger: MemberLogger;
@@ -87,6 +88,8 @@ const BOOTSTRAP_TERM = 1;
 const USUAL_WAL_BYTES = DEFAULT_WAL_OPTIONS.segmentsMax * DEFAULT_WAL_OPTIONS.segmentSizeBytes;
 /** The WAL measures a lag in segments, and always serves the last two. */
 const LAG_BYTES_MIN = 2 * DEFAULT_WAL_OPTIONS.segmentSizeBytes;
+/** Applying a small entry takes about as long as sending this much of a snapshot. */
+const ENTRY_COST_BYTES = 1024;
 
 export class CatchUps implements CompactedEntries {
   /** This is far less than the queue of a peer's stream, beyond which messages are dropped. */
@@ -97,8 +100,10 @@ export class CatchUps implements CompactedEntries {
   private readonly unavailable = new Map<bigint, number>();
   /** The last snapshot of each follower that has not caught up since. */
   private readonly snapshots = new Map<bigint, { readonly index: number; hasArrived: boolean }>();
-  /** For each member, the last commit index at which it had not published its attributes. */
-  private readonly unpublishedUntil = new Map<bigint, number>();
+  /** For each member, the commit index at which this process could first reach it. */
+  private readonly firstSeen = new Map<bigint, number>();
+  /** The largest size of the database in this process, and the commit index when it last shrank. */
+  private readonly sizes = { last: 0, peak: 0, shrunkAtIndex: 0 };
   private absences: Absence[] = [];
 
   /** `quotaBytes` may be Infinity. */
@@ -130,7 +135,7 @@ export class CatchUps implements CompactedEntries {
       location: page?.end.index === index ? page.end : undefined,
       last: context.raft.compacted,
       bytesMax: APPENDS_PER_PAGE * context.appendBytesMax,
-      lagBytesMax: this.lagBytesMax(follower),
+      lagBytesMax: this.lagBytesMax(follower, index),
     };
     this.reads.set(follower, read);
     context.effects.catchUpReads.push(read);
@@ -139,13 +144,18 @@ export class CatchUps implements CompactedEntries {
 
   /**
    * A restore keeps the IDs and numbers the log anew, so a member with its former data can have the
-   * same index and term as the leader, and other entries. A restore also forgets what the members
-   * have published. So a log counts as this cluster's only from the member's first publication on.
+   * same index and term as the leader, and other entries. A log therefore counts as this cluster's
+   * only if it has grown since this process first saw its member.
    */
   private reasonForSnapshot(follower: bigint, index: number): string | undefined {
-    if (this.snapshots.get(follower)?.hasArrived) return undefined;
-    if (index < (this.unpublishedUntil.get(follower) ?? 0)) return "the member is new";
-    return this.quotaShareBytes < LAG_BYTES_MIN ? "the quota is almost used up" : undefined;
+    const { raft, backend } = this.context;
+    const snapshot = this.snapshots.get(follower);
+    if (snapshot?.hasArrived && index >= snapshot.index) return undefined;
+    if (index < (this.firstSeen.get(follower) ?? Number.POSITIVE_INFINITY))
+      return "its log ends before this leader first saw it";
+    if (this.quotaShareBytes(index) < LAG_BYTES_MIN) return "the quota is almost used up";
+    const applyCostBytes = (raft.committedIndex - index) * ENTRY_COST_BYTES;
+    return applyCostBytes > Math.max(backend.size, LAG_BYTES_MIN) ? "a snapshot is quicker" : undefined;
   }
 
   onRead(follower: bigint, result: CatchUpResult): void {
@@ -207,7 +217,7 @@ export class CatchUps implements CompactedEntries {
   }
 
   onTick(): void {
-    const { raft, nowMs, membership, memberLogger } = this.context;
+    const { raft, nowMs, memberLogger } = this.context;
     const hasCaughtUp = (follower: bigint) =>
       (raft.progressOf(follower)?.match ?? -1) >= raft.compacted.index;
     for (const [follower, { firstIndex, beganAtMs, page, usedAtMs }] of this.catchUps) {
@@ -219,9 +229,20 @@ export class CatchUps implements CompactedEntries {
       for (const follower of byFollower.keys())
         if (raft.progressOf(follower) === undefined || hasCaughtUp(follower)) byFollower.delete(follower);
     }
-    for (const { id, clientUrls } of membership.list())
-      if (clientUrls.length === 0) this.unpublishedUntil.set(id, raft.committedIndex);
+    this.observe();
     if (this.mode === "retain") this.trackAbsences();
+  }
+
+  private observe(): void {
+    const { isPublished, reachable, raft, backend } = this.context;
+    const { sizes, firstSeen } = this;
+    if (backend.size < sizes.last) sizes.shrunkAtIndex = raft.committedIndex;
+    sizes.last = backend.size;
+    sizes.peak = Math.max(sizes.peak, backend.size);
+    // Until then, the commit index may be an old one.
+    if (!isPublished) return;
+    for (const member of this.others)
+      if (!firstSeen.has(member) && reachable.has(member)) firstSeen.set(member, raft.committedIndex);
   }
 
   // ---- keeping the WAL --------------------------------------------------------------------------
@@ -238,7 +259,7 @@ export class CatchUps implements CompactedEntries {
       const known = Math.max(match, this.snapshots.get(id)?.index ?? 0);
       const absences = this.absences.filter(({ member }) => member === id);
       const indexes = known > 0 ? [known] : absences.map(({ index }) => index);
-      return indexes.map((index) => ({ index, lagBytesMax: this.lagBytesMax(id) }));
+      return indexes.map((index) => ({ index, lagBytesMax: this.lagBytesMax(id, index) }));
     });
     // A defragmentation, and a snapshot from a leader, need space for another database.
     return { members, reservedBytes: backend.size };
@@ -248,18 +269,21 @@ export class CatchUps implements CompactedEntries {
    * The most that is sent to a member as entries. Beyond the size of the database, a snapshot is
    * cheaper. After a snapshot there is no choice.
    */
-  private lagBytesMax(member: bigint): number {
+  private lagBytesMax(member: bigint, index: number): number {
     const { size } = this.context.backend;
     if (this.snapshots.has(member)) return Math.max(size, USUAL_WAL_BYTES);
-    return Math.min(size, this.quotaShareBytes);
+    return Math.min(size, this.quotaShareBytes(index));
   }
 
   /**
    * A member applies missed entries faster than its compactions free pages, so they must fit into
-   * the quota, with a margin for the overhead of pages.
+   * the quota, with a margin for the overhead of pages. One that has missed a defragmentation may
+   * still have the larger file.
    */
-  private get quotaShareBytes(): number {
-    return (this.quotaBytes - this.context.backend.size) / 2;
+  private quotaShareBytes(index: number): number {
+    const { peak, shrunkAtIndex } = this.sizes;
+    const size = Math.max(this.context.backend.size, index <= shrunkAtIndex ? peak : 0);
+    return (this.quotaBytes - size) / 2;
   }
 
   private trackAbsences(): void {

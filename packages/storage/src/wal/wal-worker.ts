@@ -23,6 +23,8 @@ const IDLE_AFTER_MS = 20;
 const FIRST_IDLE_AFTER_MS = 1000;
 /** Zeros are written again only after this many bytes. Fewer are not worth a wake-up. */
 const REFILL_AFTER_BYTES = 256 * 1024;
+/** Another program can fill the disk while this log is quiet. */
+const SPACE_CHECK_MS = 2000;
 const job: Job = { buffer: 0, length: 0, release: 0, close: false };
 
 class LogJobs {
@@ -32,6 +34,7 @@ class LogJobs {
   private messages = 0;
   private bytesSinceRefill = 0;
   private writtenAtMs = 0;
+  private spaceCheckedAtMs = 0;
   private readonly noteWritten = (): void => {
     this.writtenAtMs = performance.now();
   };
@@ -47,12 +50,23 @@ class LogJobs {
   run(): void {
     const { wal, channel } = this;
     let timeoutMs = FIRST_IDLE_AFTER_MS;
+    // A full disk may have ended the last run, and no write can succeed before this purge.
+    wal.release(0);
     for (let taken = 0; ; ) {
+      if (wal.isRetaining && performance.now() - this.spaceCheckedAtMs >= SPACE_CHECK_MS) {
+        this.spaceCheckedAtMs = performance.now();
+        wal.release(0, this.retention);
+        timeoutMs = Math.min(timeoutMs, IDLE_AFTER_MS);
+      }
       const posted = channel.postedBeyond(taken);
       if (posted === 0) {
-        const hasJob = channel.waitForJob(taken, timeoutMs);
+        const hasJob = channel.waitForJob(
+          taken,
+          wal.isRetaining ? Math.min(timeoutMs, SPACE_CHECK_MS) : timeoutMs,
+        );
         if (hasJob) continue;
-        timeoutMs = wal.prepare(true) ? 0 : Number.POSITIVE_INFINITY;
+        const hasMore = wal.prepare(true);
+        timeoutMs = hasMore ? 0 : Number.POSITIVE_INFINITY;
         this.bytesSinceRefill = 0;
         continue;
       }

@@ -63,6 +63,8 @@ export class Wal {
   private retention: WalRetention | undefined;
   /** Whether there may be a segment to remove. */
   private isPurgeDue = false;
+  /** Whether the last purge has kept segments for a member. They depend on the disk's free space. */
+  isRetaining = false;
   private failed = false;
 
   constructor(disk: Disk, state: WalState, files: DiskFile[]) {
@@ -360,11 +362,11 @@ export class Wal {
     const excess = Math.max(0, listed.length - segmentsMax);
     // A follower notices an absence only after some time, so the segments that it had then stay too.
     const retained = Math.max(0, firstRetained(listed, retention, segmentSizeBytes) - segmentsMax + 1);
-    const isRetained =
+    this.isRetaining =
       retained < excess &&
       disk.availableBytes(directory) >= retention.reservedBytes + segmentsMax * segmentSizeBytes;
     return listed
-      .slice(0, isRetained ? retained : excess)
+      .slice(0, this.isRetaining ? retained : excess)
       .filter(({ sequence }) => sequence < this.segments[0]!.sequence);
   }
 
