@@ -84,6 +84,7 @@ class CatchUpsRun {
       // The usual segments must cover the writes until the followers notice the absence.
       this.write(random.below(5));
       script.until(() => cluster.members.every((it) => !it.simulated.member?.reachable.has(absent.id)));
+      script.pass(TICKS_MS);
       this.write(random.below(BURSTS_MAX / 3));
       const overwritten = script.leader;
       this.leaveStaleEntries(overwritten);
