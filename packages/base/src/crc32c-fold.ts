@@ -7,7 +7,7 @@
  * leaves zeros and a short remainder.
  *
  * The loop takes 16 bytes a step, which needs WebAssembly's vector instructions.
- * `docs/internals/decisions/crc32c.md` compares it with the alternatives.
+ * `docs/internals/design.md` compares it with the alternatives.
  */
 
 import { setBytes, utf8Bytes } from "./bytes.ts";

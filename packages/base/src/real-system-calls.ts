@@ -1,6 +1,6 @@
 /**
  * System calls for which Node has no functions: locks of open files, whether a descriptor accepts
- * data now, a datagram to a socket file. `docs/internals/decisions/system-calls.md` explains why
+ * data now, a datagram to a socket file. `docs/internals/design.md` explains why
  * they use koffi. The first call loads it, which takes 2 to 5 ms in each thread.
  *
  * A failed call throws an Error with the system's name of the failure in `code`, as `node:fs` does.

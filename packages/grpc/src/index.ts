@@ -1,4 +1,7 @@
-/** HTTP/2 and gRPC over `node:net` and `node:tls`. Knows nothing of etcd. */
+/**
+ * HTTP/2 and gRPC over `node:net` and `node:tls`. Knows nothing of etcd. Start at `server/types.ts`
+ * or `client/grpc-channel.ts`; both sides share `http2/` and `message/`.
+ */
 
 export { Code } from "@etcd-ts/base";
 export type { CallListener } from "./client/client-connection.ts";

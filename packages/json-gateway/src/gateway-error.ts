@@ -1,4 +1,4 @@
-/** The form of errors in the gateway, and the HTTP status of each gRPC code (`errors.md` 6). */
+/** The form of errors in the gateway, and the HTTP status of each gRPC code. */
 
 import { escapeForHtml } from "@etcd-ts/base";
 import { Code, type GrpcServerOptions } from "@etcd-ts/grpc";

@@ -1,6 +1,6 @@
 /**
- * The JSON gateway. It turns `POST /v3/...` into calls of the services in the same process
- * (`http-endpoints.md` 8). Streaming calls are in `gateway-stream.ts`.
+ * The JSON gateway. It turns `POST /v3/...` into calls of the services in the same process.
+ * Streaming calls are in `gateway-stream.ts`.
  */
 
 import {

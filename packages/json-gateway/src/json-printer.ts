@@ -1,8 +1,7 @@
 /**
- * Prints a protobuf message as JSON (`http-endpoints.md` 8, Encoding). Fields have their declared
- * names, 64-bit numbers are strings, bytes are base64, enums are names, and default values are left
- * out. In text mode, bytes that are valid UTF-8 are printed as text, and others as
- * `{"base64": "..."}`.
+ * Prints a protobuf message as JSON. Fields have their declared names, 64-bit numbers are strings,
+ * bytes are base64, enums are names, and default values are left out. In text mode, bytes that are
+ * valid UTF-8 are printed as text, and others as `{"base64": "..."}`.
  *
  * The text is produced in chunks of limited length, each one when it is requested. This requires
  * that the fields come in the order of their declaration; all services send them so.

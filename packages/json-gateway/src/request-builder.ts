@@ -1,6 +1,6 @@
 /**
- * Builds the protobuf message of a request from its JSON tokens (`http-endpoints.md` 8, Decoding).
- * The result is the wire form, because services expect bytes and 64-bit numbers stay exact.
+ * Builds the protobuf message of a request from its JSON tokens. The result is the wire form,
+ * because services expect bytes and 64-bit numbers stay exact.
  *
  * Unknown fields and unknown enum names are ignored. In text mode, bytes are given as text, or as
  * `{"base64": "..."}` if they are not text. After the first error, the remaining tokens are

@@ -1,7 +1,6 @@
 /**
- * Converts the headers of an HTTP request to metadata and a timeout (`http-endpoints.md` 8,
- * Metadata), and finds the encoding of its bytes. Used for plain requests and for WebSocket
- * handshakes.
+ * Converts the headers of an HTTP request to metadata and a timeout, and finds the encoding of its
+ * bytes. Used for plain requests and for WebSocket handshakes.
  */
 
 import { hostOf } from "@etcd-ts/base";

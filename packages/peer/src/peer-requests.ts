@@ -1,5 +1,5 @@
 /**
- * Sends the core's calls to other members over HTTP (`peer-protocol.md` 8): versions, leases
+ * Sends the core's calls to other members over HTTP (`peer-protocol.md`): versions, leases
  * and promotions. The URLs of a member are tried in order, starting with the one that last worked.
  */
 

@@ -1,6 +1,11 @@
 /**
  * Raft as etcd runs it: pure and deterministic, equal to upstream message for message. Start at
  * `RawNode`.
+ *
+ * Besides the two waits in `docs/internals/design.md` and the options of `RaftConfig`, it differs
+ * from etcd-io/raft in that a leadership transfer may be forwarded more than once, and a leader
+ * appends copies of forwarded entries. Sizes for limits are those of release 3.7's encoding,
+ * although the form of 3.6 is written.
  */
 
 export type { RaftConfig, ReadOnlyOption } from "./core/config.ts";

@@ -1,6 +1,6 @@
 /**
  * Adds a stored free list to the database of a stopped member, like tools of bbolt do
- * (`bbolt-file.md` 7). Neither upstream nor this server stores one.
+ * (`formats.md`). Neither upstream nor this server stores one.
  */
 import { closeSync, ftruncateSync, openSync, writeSync } from "node:fs";
 import { BUCKETS, Database, encodeMeta, RealDisk } from "@etcd-ts/storage";

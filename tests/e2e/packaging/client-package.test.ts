@@ -42,9 +42,7 @@ test("the client's tarball", async (t) => {
     run("npm", "install", "--prefer-offline", "--ignore-scripts", "--no-audit", ...names);
   const write = (name: string, text: string) => writeFileSync(join(project, name), text);
 
-  const tarball = (
-    await node(...process.execArgv, join(ROOT, "dev/tools/src/client/pack.ts"), "--check")
-  ).trim();
+  const tarball = (await node(...process.execArgv, join(ROOT, "dev/tools/src/client/pack.ts"))).trim();
   write("package.json", "{}");
   await install(tarball);
   assert.deepEqual(readdirSync(join(project, "node_modules")), [".package-lock.json", "@etcd-ts"]);

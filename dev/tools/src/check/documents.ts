@@ -12,7 +12,7 @@ const RELATIVE_LINK = /\]\((?![a-z]+:)([^)#\s]*)(?:#([^)\s]*))?\)/g;
 /** A path from the root of the repository. It may be one word of a command. */
 const PATH =
   /(?<=[`\s])(?:packages|dev|tests|scripts|docs|packaging|examples|bin|\.ci|\.github)\/[^\s`:#,]*/g;
-/** `tests/e2e/SUBJECT` and `packages/*` name no single file, but `bbolt/FORMAT.md` does. */
+/** `tests/e2e/SUBJECT` and `packages/*` name no single file, but `golden/README.md` does. */
 const PLACEHOLDER = /[*{<…]|\b[A-Z]{2,}\b(?!\.md)/;
 /** What a translation keeps: code blocks, test comments, and code in a table's first column. */
 const LITERAL = /^ *```[\s\S]*?^ *```|<!-- test[\s\S]*?-->|(?<=^\| [^|\n]*)`[^`|\n]+`/gm;

@@ -60,7 +60,6 @@ export const COSTLY_TESTS = [
   "tools/src/test/",
   "every-flag",
   "etcd/src/terminal",
-  "grpc/src/readme",
   "session/prompt",
   "session/ownership",
   "password-pool",

@@ -1,7 +1,6 @@
 /**
- * The addresses for clients (`http-endpoints.md` 1): plain and TLS, both on one port if URLs say
- * so; gRPC and HTTP on the same port or on different ones; ports only for metrics; TCP and Unix
- * sockets.
+ * The addresses for clients: plain and TLS, both on one port if URLs say so; gRPC and HTTP on the
+ * same port or on different ones; ports only for metrics; TCP and Unix sockets.
  *
  * They are opened before anything in the data directory is changed, so an address that is in use
  * ends the start. Until clients are served, their connections wait in the system's queue.

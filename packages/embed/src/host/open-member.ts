@@ -1,5 +1,5 @@
 /**
- * Creates a member from a data directory and a configuration (`disk-formats.md` 3). It locks the
+ * Creates a member from a data directory and a configuration (`formats.md`). It locks the
  * directory, opens or creates the database and then the log, and restores the state machine. Files
  * of an earlier run, of any release, are checked before anything is changed.
  *

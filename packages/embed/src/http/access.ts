@@ -1,7 +1,6 @@
 /**
  * Checks that every request on a client port passes before its handler: the gateway's old path
- * prefix, the host whitelist, the rejection of certificates that name a user, and CORS
- * (`http-endpoints.md` 1).
+ * prefix, the host whitelist, the rejection of certificates that name a user, and CORS.
  */
 
 import { type Exchange, type RequestUrl, respondWithError } from "@etcd-ts/http";

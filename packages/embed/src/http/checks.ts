@@ -1,6 +1,6 @@
 /**
- * `/livez` and `/readyz`, with all checks or a single one (`http-endpoints.md` 4). All checks of a
- * request run at the same time. Their lines are sorted by name.
+ * `/livez` and `/readyz`, with all checks or a single one. All checks of a request run at the same
+ * time. Their lines are sorted by name.
  */
 
 import { HERE, type Logger } from "@etcd-ts/base";

@@ -1,6 +1,6 @@
 /**
  * HTTP for clients. One set of routes serves the client ports, and another one the ports for
- * metrics (`http-endpoints.md` 1).
+ * metrics.
  */
 
 import type { Logger } from "@etcd-ts/base";

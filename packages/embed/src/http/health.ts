@@ -1,6 +1,5 @@
 /**
- * `/health`: a single response for load balancers (`http-endpoints.md` 3). The first check that
- * fails decides.
+ * `/health`: a single response for load balancers. The first check that fails decides.
  */
 
 import { HERE, type Logger } from "@etcd-ts/base";

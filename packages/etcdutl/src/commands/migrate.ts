@@ -1,7 +1,7 @@
 /**
  * `migrate --data-dir DIR --target-version X.Y`: marks a stopped member's database with the version
  * of another release. It moves one minor version at a time, as far as the releases' layouts allow
- * (`disk-formats.md` 5.2).
+ * (`formats.md`).
  */
 
 import { HERE, utf8Bytes } from "@etcd-ts/base";
@@ -167,7 +167,7 @@ function setVersion(committer: Committer, version: Version): void {
 }
 
 // Finds the oldest release that understands the entries of a log after its last snapshot
-// (`disk-formats.md` 2.11). A database can be moved back to 3.5 at most; all entries are of 3.5 or
+// (`formats.md`). A database can be moved back to 3.5 at most; all entries are of 3.5 or
 // older, except for one kind that only tests of 3.6 write.
 
 const OLDEST_WAL_MINOR = 5;

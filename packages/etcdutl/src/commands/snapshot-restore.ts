@@ -1,6 +1,6 @@
 /**
  * `snapshot restore FILE`: creates the data directory of one member of a new cluster from a
- * snapshot (`bbolt-file.md` 9.3). All checks come before the first file is created. If a later step
+ * snapshot (`formats.md`). All checks come before the first file is created. If a later step
  * fails, the new files are removed.
  */
 

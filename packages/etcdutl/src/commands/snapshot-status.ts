@@ -1,6 +1,6 @@
 /**
  * `snapshot status FILE`: checks the whole file and prints its hash, revision, keys and size
- * (`bbolt-file.md` 9.2).
+ * (`formats.md`).
  */
 
 import { humanBytes, utf8String } from "@etcd-ts/base";

@@ -1,4 +1,4 @@
-/** `/metrics`: all metrics, in the format that the scraper requests (`http-endpoints.md` 7). */
+/** `/metrics`: all metrics, in the format that the scraper requests. */
 
 import { gzip } from "node:zlib";
 import {

@@ -1,5 +1,5 @@
 /**
- * Blocks of the checkpoint file (`FORMAT.md`): their kinds, the head and the end, and how blocks
+ * Blocks of the checkpoint file (`formats.md`): their kinds, the head and the end, and how blocks
  * are framed and read.
  */
 

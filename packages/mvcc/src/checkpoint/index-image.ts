@@ -1,5 +1,5 @@
 /**
- * An index as of one revision, encoded in blocks (`FORMAT.md`) a slice at a time while writes go
+ * An index as of one revision, encoded in blocks (`formats.md`) a slice at a time while writes go
  * on; changes above the revision are skipped. There are three passes: all keys in order; older
  * changes of the keys that have some; creations and deletions.
  *

@@ -1,5 +1,5 @@
 /**
- * Reads the blocks of a checkpoint (`FORMAT.md`) into a new index. Values are cold. Blocks with a
+ * Reads the blocks of a checkpoint (`formats.md`) into a new index. Values are cold. Blocks with a
  * correct CRC are trusted.
  */
 

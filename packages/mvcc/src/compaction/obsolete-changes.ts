@@ -1,5 +1,5 @@
 /**
- * The changes that a compaction at revision C removes (`disk-formats.md` 5.1), found in the index
+ * The changes that a compaction at revision C removes (`formats.md`), found in the index
  * alone. Of each key's changes at or below C only the newest stays, and a tombstone stays only if
  * it lies exactly at C. So the obsolete changes of a key are its oldest ones.
  *

@@ -86,7 +86,7 @@ export class KeyIndex {
   newestRevision = 0;
   /**
    * The newest record without a value; 0: none. A restore raises the revision with such a record
-   * (`bbolt-file.md` 9.3). To upstream it is a put of the key with the empty name, which nobody can
+   * (`formats.md`). To upstream it is a put of the key with the empty name, which nobody can
    * read or delete. So only the newest one is kept and hashed, and it counts as a live key there.
    */
   raisedRevision = 0;

@@ -1,5 +1,5 @@
 /**
- * One comparison of a txn (`api-semantics.md` 7) at a revision. It must hold for the key, or for
+ * One comparison of a txn (`api-semantics.md`) at a revision. It must hold for the key, or for
  * every existing key of the range. A missing key or an empty range compares as zeros, and never
  * matches in its value.
  */

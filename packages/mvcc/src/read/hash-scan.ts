@@ -1,5 +1,5 @@
 /**
- * HashKV as a task (`api-semantics.md` 14): reads the database's records in slices, and asks the
+ * HashKV as a task (`api-semantics.md`): reads the database's records in slices, and asks the
  * index which ones are kept. If another thread can read the file instead, the task only lists the
  * records that it must leave out.
  */

@@ -1,5 +1,5 @@
 /**
- * A range of key-values as one revision sees it, collected in slices (`api-semantics.md` 4).
+ * A range of key-values as one revision sees it, collected in slices (`api-semantics.md`).
  *
  *     count ── walk ──┬── (plain: collects key-values on the way) ────────── done
  *                     └── (sorted, filtered: collects changes) ─ load values ─ sort ─ fetch ─ done

@@ -1,4 +1,4 @@
-/** Range and RangeStream as tasks (`api-semantics.md` 4). */
+/** Range and RangeStream as tasks (`api-semantics.md`). */
 
 import { createRangeRequest, type RangeRequest, SortTarget } from "@etcd-ts/proto";
 import type { PinnedReader, StoreState } from "../state/store-state.ts";

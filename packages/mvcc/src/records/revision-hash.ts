@@ -1,7 +1,7 @@
 /**
  * The hash that members compare (`HashKV`): CRC-32C over the name of bucket `key`, then over key
  * and stored value of each record at or below a revision, in order. Permanent: upstream's
- * members compute the same (`disk-formats.md` 5.5).
+ * members compute the same (`formats.md`).
  *
  * Two kinds of records are left out: those at or below the compacted revision that a compaction at
  * the hashed revision would drop (but if that would keep no record at all, none is left out), and a

@@ -1,6 +1,6 @@
 /**
  * The reference for tests: a plain list of all changes, read from the beginning for every query.
- * It follows the rules of `api-semantics.md` 2-8 and `disk-formats.md` 5.1 and 5.5, and shares no
+ * It follows the rules of `api-semantics.md` and `formats.md`, and shares no
  * code with the store.
  */
 

@@ -1,5 +1,5 @@
 /**
- * DeleteRange (`api-semantics.md` 6) in slices. First it collects the previous key-values, if
+ * DeleteRange (`api-semantics.md`) in slices. First it collects the previous key-values, if
  * requested, and changes nothing. Then the keys become tombstones, one by one in order.
  */
 

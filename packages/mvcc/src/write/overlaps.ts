@@ -1,5 +1,5 @@
 /**
- * Finds a key that a list of operations puts twice, or puts and deletes (`api-semantics.md` 7).
+ * Finds a key that a list of operations puts twice, or puts and deletes (`api-semantics.md`).
  *
  * The writes of a list take effect in this order: its deletes, its nested txns, its puts. A put
  * must not meet a write before it. Deletes may meet anything. The two branches of a nested txn do

@@ -1,4 +1,4 @@
-/** Put (`api-semantics.md` 5): reads all that it needs before it changes anything. */
+/** Put (`api-semantics.md`): reads all that it needs before it changes anything. */
 
 import type { PutRequest } from "@etcd-ts/proto";
 import { MISS } from "@etcd-ts/storage";

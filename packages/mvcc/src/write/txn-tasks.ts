@@ -1,5 +1,5 @@
 /**
- * Txns (`api-semantics.md` 7): plan, check, run the operations in order, respond. A txn that only
+ * Txns (`api-semantics.md`): plan, check, run the operations in order, respond. A txn that only
  * reads does the same without the writer, at a fixed revision.
  */
 

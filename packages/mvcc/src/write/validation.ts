@@ -1,5 +1,5 @@
 /**
- * Checks of a request that need nothing but the request (`api-semantics.md` 4-7). They run in
+ * Checks of a request that need nothing but the request (`api-semantics.md`). They run in
  * upstream's order, which decides which of several errors the sender sees.
  */
 

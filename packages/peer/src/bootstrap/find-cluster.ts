@@ -1,5 +1,5 @@
 /**
- * A member without data asks other members before it starts (`peer-protocol.md` 11). In a new
+ * A member without data asks other members before it starts (`peer-protocol.md`). In a new
  * cluster, it asks whether it has run before. If it joins a running cluster, it asks for the
  * members, and finds out which of them it is.
  */

@@ -1,5 +1,5 @@
 /**
- * Requests from other members about the cluster (`peer-protocol.md` 8): its members, a downgrade, a
+ * Requests from other members about the cluster (`peer-protocol.md`): its members, a downgrade, a
  * promotion, and a hash.
  */
 

@@ -1,5 +1,5 @@
 /**
- * Requests about leases from other members for their clients (`peer-protocol.md` 8), since only the
+ * Requests about leases from other members for their clients (`peer-protocol.md`), since only the
  * leader keeps the deadlines. A response waits until everything that was committed at the request's
  * arrival is applied.
  */

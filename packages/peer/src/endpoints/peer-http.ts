@@ -1,5 +1,5 @@
 /**
- * HTTP for other members and for tools that act like them (`peer-protocol.md` 1): versions,
+ * HTTP for other members and for tools that act like them (`peer-protocol.md`): versions,
  * membership, hashes, leases, and raft's own paths.
  */
 

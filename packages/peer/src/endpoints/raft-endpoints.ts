@@ -1,5 +1,5 @@
 /**
- * Raft's paths (`peer-protocol.md` 3 to 7): streams that other members open, single messages, and
+ * Raft's paths (`peer-protocol.md`): streams that other members open, single messages, and
  * snapshots. A sender with an incompatible release or from another cluster is rejected before any
  * of its data is read.
  */

@@ -1,5 +1,5 @@
 /**
- * Receives a snapshot from the leader (`peer-protocol.md` 6): first a message, and then the
+ * Receives a snapshot from the leader (`peer-protocol.md`): first a message, and then the
  * database, which is written directly to the disk. Raft gets the message when the database is
  * durable.
  */

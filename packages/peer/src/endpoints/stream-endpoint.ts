@@ -1,5 +1,5 @@
 /**
- * A stream of messages to another member, which has requested it (`peer-protocol.md` 4.1). It is an
+ * A stream of messages to another member, which has requested it (`peer-protocol.md`). It is an
  * endless response.
  */
 

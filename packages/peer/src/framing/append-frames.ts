@@ -1,5 +1,5 @@
 /**
- * The format of the stream of appends (`msgappv2`, `peer-protocol.md` 4.2). Most appends continue
+ * The format of the stream of appends (`msgappv2`, `peer-protocol.md`). Most appends continue
  * where the last one ended. Both sides remember that place, so that a frame contains little except
  * entries. Permanent.
  *

@@ -1,5 +1,5 @@
 /**
- * The format of the stream of all other messages (`peer-protocol.md` 4.2): for each message its
+ * The format of the stream of all other messages (`peer-protocol.md`): for each message its
  * length in eight bytes, big-endian, then a `raftpb.Message`. Permanent.
  */
 

@@ -1,4 +1,4 @@
-/** What this member says about itself in each request to other members (`peer-protocol.md` 2). */
+/** What this member says about itself in each request to other members (`peer-protocol.md`). */
 
 import type { Logger } from "@etcd-ts/base";
 import type { PeerDialOptions } from "./peer-client.ts";

@@ -1,5 +1,5 @@
 /**
- * Sends messages one by one, with a request for each (`peer-protocol.md` 5). This is for peers
+ * Sends messages one by one, with a request for each (`peer-protocol.md`). This is for peers
  * whose streams are not open yet. At most four requests run at a time.
  */
 

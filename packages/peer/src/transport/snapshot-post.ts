@@ -1,5 +1,5 @@
 /**
- * Sends a snapshot to a member that lags behind (`peer-protocol.md` 6). It is one request with the
+ * Sends a snapshot to a member that lags behind (`peer-protocol.md`). It is one request with the
  * message, followed by the database as it is on disk:
  *
  *     length (8 bytes, big-endian)  raftpb.Message  bytes of the database

@@ -1,4 +1,4 @@
-/** The two streams from each member to each other one (`peer-protocol.md` 4). */
+/** The two streams from each member to each other one (`peer-protocol.md`). */
 
 import type { Message } from "@etcd-ts/proto";
 import { AppendDecoder, AppendEncoder } from "../framing/append-frames.ts";

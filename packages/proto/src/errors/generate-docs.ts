@@ -1,11 +1,11 @@
-/** `npm run generate:errors -w @etcd-ts/proto`: writes docs/reference/errors.md from the table. */
+/** Writes docs/reference/errors.md from the table, for `npm run docs` and before `npm pack`. */
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { assert, type Code, codeName } from "@etcd-ts/base";
 import { ERRORS, type ErrorRow } from "./error-table.ts";
 
-export const ERRORS_DOCUMENT = new URL("../../../../docs/reference/errors.md", import.meta.url);
+const ERRORS_DOCUMENT = new URL("../../../../docs/reference/errors.md", import.meta.url);
 const TABLE_SOURCE = new URL("../../src/errors/error-table.ts", import.meta.url);
 const DOCUMENTED_ROW = /\/\*\*((?:(?!\*\/).)*)\*\/\s*(\w+): row\(\{(?:\s*\/\/ (Err\w+))?/gs;
 
@@ -32,7 +32,7 @@ export function errorsDocument(): string {
   );
   return `# Errors
 
-Generated from \`packages/proto/src/errors/error-table.ts\` by \`npm run generate:errors -w @etcd-ts/proto\`.
+Generated from \`packages/proto/src/errors/error-table.ts\` by \`npm run docs\`.
 
 Clients match these texts, so they never change. The Lock and Election services return every error with the code
 Unknown and the same text.

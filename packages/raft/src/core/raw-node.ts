@@ -8,7 +8,14 @@
  * Asynchronous: write each MsgStorageAppend in order of arrival. When it is on disk, send each of
  * its `responses`, or step it if it is for this node. Do the same with each MsgStorageApply once
  * its entries are applied. A restart begins from storage, which must hold everything that was
- * acknowledged in this way.
+ * acknowledged in this way. The driver must also follow these rules:
+ *
+ * - A write is visible in the storage before its MsgStorageAppendResp is stepped.
+ * - Entries and arrays that were passed in either direction are never modified.
+ * - `applyConfChange` is called before the responses of its MsgStorageApply are stepped. A change
+ *   that one member rejects is rejected by all.
+ * - A snapshot may overtake entries that were already handed out. Those that it covers are skipped.
+ * - `reportSnapshot` is called after a MsgSnap was sent.
  */
 
 import { assert } from "@etcd-ts/base";

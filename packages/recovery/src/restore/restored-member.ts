@@ -1,7 +1,7 @@
 /**
  * Turns a copied database into the data directory of a member of a new cluster. The old membership
  * is deleted from the database and the new one is written; the log and the snapshot file begin with
- * one entry for each member (`bbolt-file.md` 9.3).
+ * one entry for each member (`formats.md`).
  */
 
 import { HERE, type Logger, utf8Bytes } from "@etcd-ts/base";

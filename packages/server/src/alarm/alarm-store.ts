@@ -1,7 +1,7 @@
 /**
  * Alarms: conditions under which members reject requests until an operator clears them. An alarm is
  * identified by type and member. Alarms are kept in memory and in bucket `alarm`, where the key is
- * the encoded `AlarmMember` and the value is empty (`disk-formats.md` 5.4). Permanent.
+ * the encoded `AlarmMember` and the value is empty (`formats.md`). Permanent.
  *
  * Only the applier changes them, so that all members have the same alarms.
  */

@@ -1,5 +1,5 @@
 /**
- * Applies requests about users, roles and logins (`api-semantics.md` 17). Upstream's logs also
+ * Applies requests about users, roles and logins (`api-semantics.md`). Upstream's logs also
  * contain requests that only read; this server serves those without the log, and applying them
  * changes nothing.
  */

@@ -1,6 +1,6 @@
 /**
  * Applies configuration changes. They are checked against the membership, and then passed to raft
- * and to the membership together, so that these two always agree (`peer-protocol.md` 12). Raft gets
+ * and to the membership together, so that these two always agree (`peer-protocol.md`). Raft gets
  * invalid changes too, with no node in them, because it must clear its pending change.
  */
 

@@ -1,5 +1,5 @@
 /**
- * The quota on the size of the database (`api-semantics.md` 16). A request fits if the size of the
+ * The quota on the size of the database (`api-semantics.md`). A request fits if the size of the
  * file plus the request's estimated cost is below the quota. A request without cost always fits.
  */
 

@@ -99,7 +99,7 @@ function mustTranslate(body: Uint8Array, index: number): RaftRequest {
   );
 }
 
-// Translates requests of the v2 API, which logs of 3.4 and 3.5 contain (`disk-formats.md` 2.10).
+// Translates requests of the v2 API, which logs of 3.4 and 3.5 contain (`formats.md`).
 // The members themselves make two kinds: a member publishes its attributes, and the leader
 // sets the cluster version. Each becomes the request that replaced it later.
 //

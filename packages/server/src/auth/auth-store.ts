@@ -1,7 +1,7 @@
 /**
  * Users, roles, and whether auth is on. They are kept in memory, and every change is also written
- * to the buckets `auth`, `authUsers` and `authRoles` (`disk-formats.md` 5.4, `api-semantics.md`
- * 17).
+ * to the buckets `auth`, `authUsers` and `authRoles` (`formats.md`,
+ * `api-semantics.md`).
  *
  * Only the applier changes them, in the order of the log, so all members have the same. Each
  * change that affects permissions raises the auth revision by one. A request that was checked at an

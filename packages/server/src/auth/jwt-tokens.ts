@@ -1,6 +1,6 @@
 /**
  * Tokens of the kind `jwt` (RFC 7519). The member that logs a user in signs the token, and every
- * member that has the key can verify it. No member stores tokens (`api-semantics.md` 17).
+ * member that has the key can verify it. No member stores tokens (`api-semantics.md`).
  *
  *     header { alg, typ }   claims { exp: Unix seconds, revision: auth revision, username }
  *

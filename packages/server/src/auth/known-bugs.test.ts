@@ -1,4 +1,4 @@
-/** Security bugs of upstream in users and permissions, by their names (`known-bugs.md`). */
+/** Security bugs of upstream in users and permissions, by their names. */
 
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";

@@ -1,5 +1,5 @@
 /**
- * Checks the permissions that a request needs while auth is on (`api-semantics.md` 17).
+ * Checks the permissions that a request needs while auth is on (`api-semantics.md`).
  * `required-permissions.ts` has the table of which permissions are checked, and when.
  *
  * A txn needs the permissions for both of its branches, whichever one runs. Otherwise its response

@@ -1,5 +1,5 @@
 /**
- * Who may make a request while auth is on, and when that is checked (`api-semantics.md` 17).
+ * Who may make a request while auth is on, and when that is checked (`api-semantics.md`).
  *
  * Before proposing, only the member that received the request checks the caller. At apply, every
  * member checks the proposer, and their data diverge if one rejects what another accepts. Some of

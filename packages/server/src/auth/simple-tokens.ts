@@ -1,5 +1,5 @@
 /**
- * Tokens of the kind `simple`, which a client sends after it has logged in (`api-semantics.md` 17).
+ * Tokens of the kind `simple`, which a client sends after it has logged in (`api-semantics.md`).
  *
  *     token = 16 random letters "." index of the log entry before the one that made it
  *

@@ -1,5 +1,5 @@
 /**
- * Elections (`api-semantics.md` 12). The candidate at the front of the queue is the leader, and the
+ * Elections (`api-semantics.md`). The candidate at the front of the queue is the leader, and the
  * value of its key is what it has proclaimed.
  */
 

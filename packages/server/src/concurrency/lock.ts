@@ -1,5 +1,5 @@
 /**
- * Lock and Unlock (`api-semantics.md` 11). The owner of the key at the front of the queue holds the
+ * Lock and Unlock (`api-semantics.md`). The owner of the key at the front of the queue holds the
  * lock.
  */
 

@@ -1,5 +1,5 @@
 /**
- * The services `v3lockpb.Lock` and `v3electionpb.Election` (`api-semantics.md` 11, 12). Each call
+ * The services `v3lockpb.Lock` and `v3electionpb.Election` (`api-semantics.md`). Each call
  * runs a procedure until it ends or is cancelled. As upstream, errors reach the client without
  * their codes; the audit log has them.
  */

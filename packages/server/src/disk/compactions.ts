@@ -1,5 +1,5 @@
 /**
- * Removes compacted records in slices, with the same pauses as upstream (`api-semantics.md` 8).
+ * Removes compacted records in slices, with the same pauses as upstream (`api-semantics.md`).
  * The schedule is written in the same batch as the first removals, or in an earlier one, so that a
  * restart can continue after a crash. Callers of a `physical` compaction get a response when the
  * removal is finished and durable.

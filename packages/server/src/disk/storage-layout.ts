@@ -1,5 +1,5 @@
 /**
- * The version of the database's layout (`disk-formats.md` 5.2). It follows the cluster version; for
+ * The version of the database's layout (`formats.md`). It follows the cluster version; for
  * this server only the stored mark changes. It is raised at once. It is lowered only when the log
  * has a snapshot after the decision, because a member of the lower version must not find entries of
  * the higher one. The mark tells operators that such a member can take over.
@@ -71,7 +71,7 @@ export class StorageLayout {
   }
 }
 
-// The version of the database's layout (`disk-formats.md` 5.2). It is stored, or it follows from
+// The version of the database's layout (`formats.md`). It is stored, or it follows from
 // records that only some releases write.
 
 /** The last release that did not store its version. It was the first to store the term. */

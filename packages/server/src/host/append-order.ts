@@ -1,6 +1,6 @@
 /**
  * Puts the messages of one turn into the order in which raft wants them. Members of 3.7.1 send the
- * messages of a round in reverse order (`peer-protocol.md` 4.4). Raft would reject the later append
+ * messages of a round in reverse order (`peer-protocol.md`). Raft would reject the later append
  * and probe for the earlier one.
  */
 

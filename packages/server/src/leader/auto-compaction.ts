@@ -1,5 +1,5 @@
 /**
- * Automatic compaction (`api-semantics.md` 19), by age or by number of revisions. Only the leader
+ * Automatic compaction (`api-semantics.md`), by age or by number of revisions. Only the leader
  * proposes compactions. The other members record revisions too, so that a new leader knows how old
  * they are.
  *

@@ -1,7 +1,7 @@
 /**
  * Ends the streams of clients that require a leader (metadata `hasleader: true`) if the member has
  * had no leader at three checks in a row. There is one check in each election timeout
- * (`api-semantics.md` 9).
+ * (`api-semantics.md`).
  */
 
 const CHECKS_WITHOUT_LEADER_MAX = 3;

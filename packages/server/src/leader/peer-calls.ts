@@ -1,5 +1,5 @@
 /**
- * Calls to other members outside of raft (`peer-protocol.md` 8): which versions they run, and
+ * Calls to other members outside of raft (`peer-protocol.md`): which versions they run, and
  * requests that only the leader can serve. The host sends them, and returns each response as an
  * event.
  */

@@ -1,5 +1,5 @@
 /**
- * The leader's control over versions (`api-semantics.md` 14, `peer-protocol.md` 13). It regularly
+ * The leader's control over versions (`api-semantics.md`, `peer-protocol.md`). It regularly
  * asks all members for their release. It sets the first cluster version, raises it when all members
  * are new enough, lowers it by one minor version while a downgrade is enabled, and ends a downgrade
  * that has reached its target.

@@ -1,6 +1,6 @@
 /**
  * Leases: which ones exist, which keys are attached to them, and when the leader must propose their
- * revocation (`api-semantics.md` 10).
+ * revocation (`api-semantics.md`).
  *
  * There are two halves. The replicated half (grant, revoke, checkpoint, attach, detach) changes
  * only when an entry is applied, and is the same on every member. The clock half (expiry, renewal)

@@ -1,6 +1,6 @@
 /**
  * Which changes of members are rejected. All members must decide identically, because raft's
- * configuration follows from it (`peer-protocol.md` 12).
+ * configuration follows from it (`peer-protocol.md`).
  */
 
 import { EMPTY_BYTES, utf8String } from "@etcd-ts/base";

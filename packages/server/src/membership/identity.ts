@@ -1,5 +1,5 @@
 /**
- * Ids of members and clusters (`peer-protocol.md` 10): the first eight bytes, big-endian, of a
+ * Ids of members and clusters (`peer-protocol.md`): the first eight bytes, big-endian, of a
  * SHA-1. Because they are computed, members with the same flags agree on them without
  * communication. Permanent: ids are on disk and in messages.
  */

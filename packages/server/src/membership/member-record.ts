@@ -1,6 +1,6 @@
 /**
  * A member of the cluster, as stored in the database and in configuration changes
- * (`disk-formats.md` 5.3). In bucket `members` the key is the id in lower-case hex without padding,
+ * (`formats.md`). In bucket `members` the key is the id in lower-case hex without padding,
  * and the value is this JSON. Permanent: both are on disk.
  */
 

@@ -234,7 +234,7 @@ export function viewOf(records: Iterable<MemberRecord>): ClusterView {
 }
 
 // Raft's configuration, computed from the members in the database, and encoded as in bucket `meta`
-// (`disk-formats.md` 5.2). Permanent: empty lists are left out, and ids are plain numbers.
+// (`formats.md`). Permanent: empty lists are left out, and ids are plain numbers.
 
 export function confStateJson(state: ConfState): string {
   const lists: readonly (readonly [string, readonly bigint[]])[] = [

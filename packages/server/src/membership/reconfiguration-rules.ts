@@ -1,6 +1,6 @@
 /**
  * Decides which changes of the membership are rejected because the cluster could lose its quorum
- * (`peer-protocol.md` 12.2). A member has started when it has a name. A voter that was added and
+ * (`peer-protocol.md`). A member has started when it has a name. A voter that was added and
  * never started also counts for the quorum.
  */
 

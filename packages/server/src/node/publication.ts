@@ -1,5 +1,5 @@
 /**
- * Publishes a member's name and client URLs in the cluster after a start (`peer-protocol.md` 13).
+ * Publishes a member's name and client URLs in the cluster after a start (`peer-protocol.md`).
  * Repeats the proposal until it is applied.
  */
 

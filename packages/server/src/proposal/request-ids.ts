@@ -1,5 +1,5 @@
 /**
- * Ids of proposals (`disk-formats.md` 2.10). They consist of two high bytes from the member's id,
+ * Ids of proposals (`formats.md`). They consist of two high bytes from the member's id,
  * and a counter that begins at a random number. Ids are unique in the cluster, and ascend in each
  * run of a member.
  *

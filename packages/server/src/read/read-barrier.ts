@@ -1,5 +1,5 @@
 /**
- * The barrier before linearizable reads (`api-semantics.md` 1; thesis 6.4). A read waits until this
+ * The barrier before linearizable reads (`api-semantics.md`; thesis 6.4). A read waits until this
  * member has applied everything up to the commit index that the leader has confirmed after the read
  * arrived.
  *

@@ -1,7 +1,7 @@
 /**
  * The one way for a client's request into a member, whichever transport carries it. Each method is
  * a row of a table, and `admit` evaluates the row in the order in which upstream reports errors
- * (`api-semantics.md` 1):
+ * (`api-semantics.md`):
  *
  *     size screen > decoding > audit > learner > API version > leader > quota > validation >
  *     identity > permission > handler

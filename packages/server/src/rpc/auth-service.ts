@@ -1,5 +1,5 @@
 /**
- * The service `etcdserverpb.Auth` (`api-semantics.md` 17). Changes go through the log, and the
+ * The service `etcdserverpb.Auth` (`api-semantics.md`). Changes go through the log, and the
  * applier checks the caller's permissions. Queries are served from memory after the read
  * barrier.
  */

@@ -1,5 +1,5 @@
 /**
- * Finds out who makes a call, and checks the caller's permissions (`api-semantics.md` 17). While
+ * Finds out who makes a call, and checks the caller's permissions (`api-semantics.md`). While
  * auth is off, all calls are allowed.
  *
  * Requests take one of two ways. `proposeFor` puts them into the log with the caller's name, and

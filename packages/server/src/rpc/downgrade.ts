@@ -1,5 +1,5 @@
 /**
- * Maintenance.Downgrade (`api-semantics.md` 14): checks whether the cluster can be downgraded by
+ * Maintenance.Downgrade (`api-semantics.md`): checks whether the cluster can be downgraded by
  * one minor version, and starts or cancels the downgrade. The version monitor does all later steps.
  */
 

@@ -1,5 +1,5 @@
 /**
- * LeaseKeepAlive (`api-semantics.md` 10): a stream of renewals. Only the leader can renew a lease,
+ * LeaseKeepAlive (`api-semantics.md`): a stream of renewals. Only the leader can renew a lease,
  * so other members ask it.
  */
 

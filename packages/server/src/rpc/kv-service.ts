@@ -1,6 +1,6 @@
 /**
  * The service `etcdserverpb.KV`: Range, RangeStream, Put, DeleteRange, Txn and Compact
- * (`api-semantics.md` 4-8).
+ * (`api-semantics.md`).
  */
 
 import type { Call, StreamCall, UnaryCall } from "@etcd-ts/grpc";

@@ -1,5 +1,5 @@
 /**
- * The service `etcdserverpb.Lease` (`api-semantics.md` 10). Grants and revocations go through the
+ * The service `etcdserverpb.Lease` (`api-semantics.md`). Grants and revocations go through the
  * log. Only the leader keeps the deadlines, so it serves renewals and queries of the remaining
  * time; other members ask it.
  */

@@ -1,5 +1,5 @@
 /**
- * The service `etcdserverpb.Maintenance` (`api-semantics.md` 14, 15): alarms, status, hashes,
+ * The service `etcdserverpb.Maintenance` (`api-semantics.md`): alarms, status, hashes,
  * snapshots, defragmentation, change of leader, and downgrades.
  */
 

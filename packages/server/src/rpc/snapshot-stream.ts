@@ -1,5 +1,5 @@
 /**
- * A Snapshot call (`bbolt-file.md` 9.1). It sends the database's pages in messages of 32 KiB, and
+ * A Snapshot call (`formats.md`). It sends the database's pages in messages of 32 KiB, and
  * then the SHA-256 of all of them. It reads only as fast as the client does.
  */
 

@@ -1,5 +1,5 @@
 /**
- * The service `etcdserverpb.Watch` (`api-semantics.md` 9). It decodes requests and passes them to
+ * The service `etcdserverpb.Watch` (`api-semantics.md`). It decodes requests and passes them to
  * the hub, which serves them. A half-close by the client changes nothing: a stream ends when the
  * call is cancelled, or when there is no leader and the client requires one.
  */

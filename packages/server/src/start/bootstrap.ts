@@ -1,6 +1,6 @@
 /**
  * The first state of a member: the first entries of a new cluster, or the state in the log and
- * database of an earlier run (`peer-protocol.md` 11.1, `disk-formats.md` 3). Does no I/O; the host
+ * database of an earlier run (`peer-protocol.md`, `formats.md`). Does no I/O; the host
  * reads and writes the files.
  */
 

@@ -96,7 +96,7 @@ test("a WAL may end after any record of the append that contains a leader's snap
 
 /**
  * Simulates that only the first frames between `start` and `end` have reached the disk
- * (`disk-formats.md` 2.4).
+ * (`formats.md`).
  */
 function wipeBehind(disk: FaultyDisk, path: string, frames: number, start: number, end: number): void {
   const file = disk.open(path, "write");

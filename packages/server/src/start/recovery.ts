@@ -2,7 +2,7 @@
  * Checks a log and a database that an earlier run of any release has left, before anything in the
  * directory is changed. It finds out whether they belong together, whether this version can
  * continue with them, and what must be changed that current releases would not understand
- * (`disk-formats.md` 3, 5; the tests contain the rules).
+ * (`formats.md`; the tests contain the rules).
  *
  * If they cannot be recovered, it throws a {@link CannotStartError}.
  */

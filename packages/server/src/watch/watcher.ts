@@ -157,7 +157,7 @@ export class WatchStream {
   heldBytes = 0;
   /** Watchers that missed something while the stream was blocked. Some may be gone. */
   victims: Watcher[] = [];
-  /** Chosen once at random; see `api-semantics` on progress. */
+  /** Chosen once at random; see `api-semantics.md` on progress. */
   readonly progressPeriodMs: number;
   readonly openedAtMs: number;
   /** Whether the stream is in the hub's heap of timers. */

@@ -1,5 +1,5 @@
 /**
- * The layout of pages in the database file (`bbolt-file.md`): offsets, access to elements, and
+ * The layout of pages in the database file (`formats.md`): offsets, access to elements, and
  * the structural check of a node. A *node* is a page with its overflow pages, as one run of bytes.
  *
  * The accessors work on byte offsets of a `Uint8Array` and allocate nothing: readers use nodes in

@@ -6,7 +6,7 @@
  * Node gives a socket's input to OpenSSL without passing through JavaScript. So the socket itself
  * does not read while the gate is closed: a copy of its descriptor does. When the gate opens, the
  * copy is closed, and the connection costs nothing more. See
- * `docs/internals/decisions/anonymous-connections.md`.
+ * `docs/internals/design.md`.
  */
 
 import { type OnReadOpts, Socket, type SocketConstructorOpts } from "node:net";

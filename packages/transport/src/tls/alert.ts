@@ -8,7 +8,7 @@
  *   secret (RFC 8446, 5.2 and 7.3).
  *
  * The alert only informs the other side. Closing the connection is what rejects it.
- * `docs/internals/decisions/tls-alert.md` has the alternatives.
+ * `docs/internals/design.md` has the alternatives.
  */
 
 import { type CipherGCMTypes, createCipheriv, createHmac } from "node:crypto";

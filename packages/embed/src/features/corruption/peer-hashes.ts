@@ -1,4 +1,4 @@
-/** Requests the key-value hashes of the other members (`peer-protocol.md` 8). */
+/** Requests the key-value hashes of the other members (`peer-protocol.md`). */
 
 import { HERE, type Logger } from "@etcd-ts/base";
 import type { HashOutcome } from "@etcd-ts/mvcc";
