@@ -54,6 +54,7 @@ export {
   throughNativeGate,
 } from "./real-native-gate.ts";
 export * from "./real-pending-calls.ts";
+export * from "./real-release.ts";
 export * from "./real-shared-descriptors.ts";
 export { type Scheduler, type Step, StepRunner } from "./real-step-runner.ts";
 export * from "./real-system-calls.ts";

@@ -10,6 +10,7 @@ import { LoggedStartError, type RunningServer, runServer } from "@etcd-ts/embed"
 import { drainOutputs, isPersonReading } from "@etcd-ts/logging";
 import { ListenerError } from "@etcd-ts/transport";
 import { startUp } from "./config/start-up.ts";
+import { pastEndOfLife } from "./node-support.ts";
 import { tuneRuntime } from "./runtime.ts";
 import { summaryText } from "./terminal.ts";
 
@@ -93,6 +94,12 @@ async function serve({ config, log }: Extract<typeof start, { readonly kind: "ru
     );
     process.exit(1);
   }
+  const endOfLife = pastEndOfLife(process.versions.node, Date.now());
+  if (endOfLife !== undefined)
+    log.warn(HERE, "this version of Node no longer gets security fixes; use a newer one", {
+      "node-version": process.version,
+      "end-of-life": endOfLife,
+    });
   hooks.onServing(server.config);
   setTimeout(() => {
     compileCache.save();

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { RELEASE } from "@etcd-ts/base";
 import { FlagSet, parseArguments } from "@etcd-ts/embed";
 import { firstCommand, summaryText } from "./terminal.ts";
 
@@ -18,6 +19,7 @@ test("the startup summary names the addresses and the directory", () => {
     [
       "",
       'etcd 3.7.1 is serving as "m1"',
+      `  release  etcd-ts ${RELEASE}+unknown`,
       "  clients  http://localhost:2379",
       "  peers    http://localhost:2380",
       "  metrics  http://127.0.0.1:1",

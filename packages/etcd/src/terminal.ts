@@ -1,7 +1,7 @@
 /** What a person sees who starts the server at a terminal: a brief log, and a summary. */
 
 import { resolve } from "node:path";
-import type { Url } from "@etcd-ts/base";
+import { releaseName, type Url } from "@etcd-ts/base";
 import type { Config } from "@etcd-ts/embed";
 import { SERVER_VERSION } from "@etcd-ts/embed";
 import { type LineFormat, plainLine } from "@etcd-ts/logging";
@@ -35,6 +35,7 @@ export function summaryText(config: Config, etcdctl = "etcdctl"): string {
     scheme.startsWith("http"),
   );
   const rows: readonly (readonly [string, string])[] = [
+    ["release", `etcd-ts ${releaseName()}`],
     ["clients", list([...config.listenClientUrls, ...config.listenClientHttpUrls])],
     ["peers", list(config.listenPeerUrls)],
     ["metrics", list(config.listenMetricsUrls)],

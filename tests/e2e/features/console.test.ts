@@ -297,7 +297,9 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
   async "the cluster view has members, plots, alarms and findings"({ ui, etcd, size }) {
     await ui.go("cluster");
     await ui.shows(`${size} / ${size}`);
-    await ui.page.getByRole("row", { name: /Leader 3\.7\.\d+ 0 [\d.]+ [kM]B \/ 2\.15 GB/ }).waitFor();
+    await ui.page
+      .getByRole("row", { name: /Leader 3\.7\.\d+ (etcd-ts \S+ )?0 [\d.]+ [kM]B \/ 2\.15 GB/ })
+      .waitFor();
     await eventually(async () => {
       await etcd.put("load", "");
       for (const plot of ["Requests per second", "Request latency, p99", "Disk latency, p99"])

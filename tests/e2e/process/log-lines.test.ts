@@ -5,7 +5,19 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
-import { eventually, type Member, metricAt, ours, withMember } from "@etcd-ts/harness";
+import { RELEASE } from "@etcd-ts/base";
+import {
+  eventually,
+  LONG_TIMEOUTS,
+  type Member,
+  metricAt,
+  mustRun,
+  ours,
+  ROOT,
+  runCommand,
+  scratch,
+  withMember,
+} from "@etcd-ts/harness";
 
 interface Line {
   readonly level: string;
@@ -46,6 +58,47 @@ test("every log line is JSON, none is an error before the stop, and a signal end
     assert.ok(stopAt > 0 && (errorAt < 0 || errorAt > stopAt), member.log);
     assert.equal(lines.at(-1)!.msg, "closed etcd server");
   });
+});
+
+test("the programs, the log, the metrics and the doctor name the same release and commit", async () => {
+  const commit = readFileSync(join(ROOT, "dist/bin/commit.txt"), "utf8").trim();
+  const release = `${RELEASE}+${commit}`;
+  assert.match(commit, existsSync(join(ROOT, ".git")) ? /^[\da-f]{8}(-modified)?$/ : /^unknown$/);
+  for (const name of ["etcd", "etcdctl", "etcdutl"] as const) {
+    const printed = await mustRun(ours(name), [name === "etcd" ? "--version" : "version"]);
+    assert.match(printed, /^\w+ [Vv]ersion: 3\.7\.1\n/);
+    assert.ok(printed.endsWith(`\nRelease: ${release}\n`), printed);
+  }
+  await withMember({}, async (member) => {
+    await member.start();
+    const line = linesOf(member.log).find(({ msg }) => msg === "starting an etcd server")!;
+    assert.deepEqual([line["etcd-version"], line.release, line["git-sha"]], ["3.7.1", release, commit]);
+    const sample = `\netcd_server_build_info{commit="${commit}",release="${RELEASE}"} 1\n`;
+    assert.ok((await member.metrics()).includes(sample));
+    const flags = [...LONG_TIMEOUTS, `--endpoints=${member.clientUrl}`, "--interval=1s"];
+    const { stdout } = await runCommand(ours("etcdctl"), ["doctor", ...flags]);
+    assert.equal(/^m1 +leader +(\S+)/m.exec(stdout)?.[1], release, stdout);
+  });
+});
+
+test("a member warns once if its Node gets no security fixes, and otherwise not at all", async () => {
+  for (const [version, expected] of [
+    ["23.11.0", [["warn", "2025-06-01"]]],
+    ["99.0.0", []],
+  ] as const) {
+    const preload = join(scratch(), "version.cjs");
+    writeFileSync(preload, `Object.defineProperty(process.versions, "node", { value: "${version}" });`);
+    await withMember({ env: { NODE_OPTIONS: `--require=${preload}` } }, async (member) => {
+      await member.start();
+      await put(member, "a", "1");
+      await member.stop();
+      const lines = linesOf(member.log).filter(({ msg }) => msg.includes("security fixes"));
+      assert.deepEqual(
+        lines.map((line) => [line.level, line["end-of-life"]]),
+        expected,
+      );
+    });
+  }
 });
 
 test("slow requests are reported", async () => {

@@ -15,6 +15,7 @@ import { basename, dirname, join, relative } from "node:path";
 import { ROOT } from "@etcd-ts/harness";
 import type { BuildOptions } from "esbuild";
 import { fail } from "../command.ts";
+import { recordCommit } from "./commit.ts";
 import { bundleConsolePage } from "./console-page.ts";
 import { licensesText, packagesOf } from "./licenses.ts";
 import { placeForThisSystem } from "./native-library.ts";
@@ -58,7 +59,7 @@ const LIBRARY_OPTIONS = {
   },
 } satisfies BuildOptions;
 
-/** Does nothing if the bundles are newer than their sources. */
+/** Only updates the record of the commit if the bundles are newer than their sources. */
 export async function build(log: (line: string) => void) {
   placeForThisSystem();
   const entries = entryPoints();
@@ -68,9 +69,16 @@ export async function build(log: (line: string) => void) {
     ...sources(import.meta.dirname, /\.ts$/),
     join(ROOT, "package-lock.json"),
   ];
-  if ([LICENSES, ...outputs].every(existsSync) && newest(inputs) <= oldest(outputs)) return;
-  log("building the executables");
-  await bundle(entries);
+  if (![LICENSES, ...outputs].every(existsSync) || newest(inputs) > oldest(outputs)) {
+    log("building the executables");
+    return await bundle(entries);
+  }
+  try {
+    recordCommit(ROOT, OUT_DIR);
+  } catch (error) {
+    // A read-only checkout still runs, and its record is true of these bundles.
+    if (!["EACCES", "EROFS"].includes((error as NodeJS.ErrnoException).code!)) throw error;
+  }
 }
 
 /** The programs, the library, and the workers of all packages. */
@@ -144,6 +152,7 @@ export async function bundle(entries: readonly { path: string; out: string }[], 
   files.push(...(await bundleConsolePage(outDir)));
   if (variant === undefined) writeFileSync(LICENSES, licensesText([...packagesOf(files), "koffi"]));
   for (const { path, text } of results.flatMap(({ outputFiles }) => outputFiles)) replaceFile(path, text);
+  recordCommit(ROOT, outDir);
   // Otherwise esbuild's process would run as long as this one.
   await esbuild.stop();
 }

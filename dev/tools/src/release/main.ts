@@ -77,6 +77,7 @@ function etcdctlPackage(): string {
     "bin/load.cjs",
     "bin/platform.cjs",
     "dist/LICENSES.txt",
+    "dist/bin/commit.txt",
     "dist/bin/console",
     "dist/bin/console-on-demand.js",
     "dist/bin/etcdctl.js",

@@ -82,7 +82,7 @@ export function MemberTable({ members, health }: ClusterProps) {
 
 function Details({
   member: { id, name, endpoint, isLearner, entriesBehind },
-  report: { version, sizeBytes, inUseBytes, quotaBytes },
+  report: { version, release, sizeBytes, inUseBytes, quotaBytes },
   leader,
 }: {
   member: MemberState;
@@ -92,7 +92,10 @@ function Details({
   const unused = size(sizeBytes - inUseBytes);
   return (
     <>
-      <td class="nowrap">{version}</td>
+      <td>
+        {version}
+        {release && <small class="mono">etcd-ts {release}</small>}
+      </td>
       <td class="number">{number(entriesBehind)}</td>
       <td class="nowrap">
         {size(sizeBytes)}

@@ -3,18 +3,17 @@
  * because clients and other programs depend on it.
  */
 
-export const SERVER_VERSION = "3.7.1";
+import { buildCommit, releaseLine } from "@etcd-ts/base";
 
-/** This is not an upstream commit. */
-export const BUILD_ID = "etcd-ts";
+export const SERVER_VERSION = "3.7.1";
 
 export function versionText(): string {
   return [
     `etcd Version: ${SERVER_VERSION}`,
-    `Git SHA: ${BUILD_ID}`,
+    `Git SHA: ${buildCommit()}`,
     `Go Version: none (Node ${process.version})`,
     `Go OS/Arch: ${goPlatform()}/${goArchitecture()}`,
-    "",
+    releaseLine(),
   ].join("\n");
 }
 

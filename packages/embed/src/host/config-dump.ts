@@ -6,10 +6,10 @@
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import type { LogFields, Url } from "@etcd-ts/base";
-import { formatDuration, MILLISECOND } from "@etcd-ts/base";
+import { buildCommit, formatDuration, MILLISECOND, releaseName } from "@etcd-ts/base";
 import { SKIP_V2_CHECK } from "@etcd-ts/server";
 import { type Config, compactionRetention, effective } from "../config/config.ts";
-import { BUILD_ID, goArchitecture, goPlatform, SERVER_VERSION } from "../config/version.ts";
+import { goArchitecture, goPlatform, SERVER_VERSION } from "../config/version.ts";
 
 /** `isInitialized`: whether the data directory belongs to a member. */
 export function configDump(config: Config, isInitialized: boolean): LogFields {
@@ -37,7 +37,8 @@ export function configDump(config: Config, isInitialized: boolean): LogFields {
 function programFields(): LogFields {
   return {
     "etcd-version": SERVER_VERSION,
-    "git-sha": BUILD_ID,
+    release: releaseName(),
+    "git-sha": buildCommit(),
     "go-version": `none (Node ${process.version})`,
     "go-os": goPlatform(),
     "go-arch": goArchitecture(),

@@ -1,7 +1,7 @@
 /** Collects all metrics for `/metrics`. */
 
 import type { ByteBudget } from "@etcd-ts/base";
-import { counter, type Family, gauge, labelled, type Sample } from "@etcd-ts/base";
+import { buildCommit, counter, type Family, gauge, labelled, RELEASE, type Sample } from "@etcd-ts/base";
 import type { GrpcServer } from "@etcd-ts/grpc";
 import {
   CallDurations,
@@ -77,6 +77,15 @@ function programFamilies(gates: FeatureGates): Family[] {
     labelled("etcd_server_feature_enabled", "gauge", "Feature gates.", samples),
     labelled("etcd_server_go_version", "gauge", "Version of the runtime.", [
       { labels: [["server_go_version", process.version]], value: 1 },
+    ]),
+    labelled("etcd_server_build_info", "gauge", "Release and commit of etcd-ts.", [
+      {
+        labels: [
+          ["commit", buildCommit()],
+          ["release", RELEASE],
+        ],
+        value: 1,
+      },
     ]),
   ];
 }

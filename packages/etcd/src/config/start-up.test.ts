@@ -67,7 +67,10 @@ function problem(args: readonly string[]): unknown {
 test("--version prints four lines, the first in the form that wrappers parse", () => {
   const { outcome, printed } = start(["--version"]);
   assert.deepEqual(outcome, { kind: "exit", code: 0 });
-  assert.match(printed, /^etcd Version: 3\.7\.1\nGit SHA: .+\nGo Version: .+\nGo OS\/Arch: \w+\/\w+\n$/);
+  assert.match(
+    printed,
+    /^etcd Version: 3\.7\.1\nGit SHA: (.+)\nGo Version: .+\nGo OS\/Arch: \w+\/\w+\nRelease: [\d.]+\+\1\n$/,
+  );
 });
 
 test("help goes to standard output, the usage to standard error", () => {

@@ -145,16 +145,16 @@ function reportLines({ members, failuresTolerated, findings, skipped, passed }: 
 
 function memberLines(members: readonly MemberSummary[]): string[] {
   const rows = members.map(
-    ({ name, state, version, sizeBytes, lagEntries, fsyncMs, roundTripMs, cpuDelayMs }) => [
+    ({ name, state, version, release, sizeBytes, lagEntries, fsyncMs, roundTripMs, cpuDelayMs }) => [
       name,
       state,
-      version ?? "-",
+      release ?? version ?? "-",
       sizeBytes === undefined ? "-" : humanBytes(sizeBytes),
       `${lagEntries ?? "-"}`,
       ...[fsyncMs, roundTripMs, cpuDelayMs].map(durationCell),
     ],
   );
-  const headers = ["MEMBER", "STATE", "VERSION", "DB SIZE>", "LAG>", "FSYNC>", "PEER RTT>", "CPU DELAY>"];
+  const headers = ["MEMBER", "STATE", "RELEASE", "DB SIZE>", "LAG>", "FSYNC>", "PEER RTT>", "CPU DELAY>"];
   return rows.length === 0 ? [] : columns(headers, rows);
 }
 

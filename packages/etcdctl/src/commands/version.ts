@@ -1,5 +1,6 @@
 /** `version` */
 
+import { releaseLine } from "@etcd-ts/base";
 import { type Command, command } from "@etcd-ts/command-line";
 
 /** The release that this program behaves like. */
@@ -10,6 +11,7 @@ export const versionCommand: Command = command({
   text: "Prints the version of etcdctl",
   group: "Utility commands",
   run: () => {
-    process.stdout.write(`etcdctl version: ${VERSION}\nAPI version: ${VERSION.replace(/\.\d+$/, "")}\n`);
+    const api = VERSION.replace(/\.\d+$/, "");
+    process.stdout.write(`etcdctl version: ${VERSION}\nAPI version: ${api}\n${releaseLine()}`);
   },
 });

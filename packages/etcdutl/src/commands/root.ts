@@ -1,5 +1,6 @@
 /** The program and its commands. */
 
+import { releaseLine } from "@etcd-ts/base";
 import { command, completionCommand, type Program } from "@etcd-ts/command-line";
 import { SERVER_VERSION } from "@etcd-ts/server";
 import { backupCommand } from "./backup.ts";
@@ -18,7 +19,7 @@ export const versionCommand = command({
   text: "Prints the version of etcdutl",
   run: () => {
     const api = SERVER_VERSION.split(".").slice(0, 2).join(".");
-    process.stdout.write(`etcdutl version: ${SERVER_VERSION}\nAPI version: ${api}\n`);
+    process.stdout.write(`etcdutl version: ${SERVER_VERSION}\nAPI version: ${api}\n${releaseLine()}`);
   },
 });
 

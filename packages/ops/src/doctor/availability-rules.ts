@@ -2,7 +2,16 @@
 
 import { shellWord } from "@etcd-ts/base";
 import { clauses, sentences, t, verbatim } from "../text.ts";
-import { duration, eachMember, NO_LEADER, NO_METRICS, namesOf, peersOf, type Rule } from "./cluster-view.ts";
+import {
+  duration,
+  eachMember,
+  NO_LEADER,
+  NO_METRICS,
+  namesOf,
+  notExamined,
+  peersOf,
+  type Rule,
+} from "./cluster-view.ts";
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
@@ -249,12 +258,22 @@ export const AVAILABILITY_RULES = {
     );
   }),
 
-  "version-mismatch": ({ live }) =>
-    new Set(live.map(({ now }) => now.version)).size > 1 && {
+  "version-mismatch": (cluster) => {
+    const { live } = cluster;
+    // Only the metrics tell the releases of etcd-ts apart, from each other and from upstream's.
+    const scraped = live.filter(({ now }) => now.metrics);
+    const versions = new Set(live.map(({ now }) => now.version));
+    const releases = new Set(scraped.map(({ now }) => now.release));
+    if (versions.size <= 1 && releases.size <= 1)
+      return scraped.length < live.length ? NO_METRICS : notExamined(cluster);
+    return {
       severity: "warning",
       title: t("The members run different versions", "各成员的版本不一致"),
       evidence: clauses(
-        live.map(({ name, now }) => t(`${name} runs ${now.version}`, `${name} 的版本是 ${now.version}`)),
+        live.map(({ name, now: { version, release } }) => {
+          const program = release === undefined ? version : `etcd-ts ${release}`;
+          return t(`${name} runs ${program}`, `${name} 的版本是 ${program}`);
+        }),
       ),
       consequence: t(
         "The cluster is limited to the features of the oldest, and exposed to its bugs.",
@@ -267,7 +286,8 @@ export const AVAILABILITY_RULES = {
         ),
         "systemctl restart etcd",
       ],
-    },
+    };
+  },
 
   "certificate-expiry": ({ observation: { certificates, atMs } }) => {
     if (certificates.length === 0) return t("no certificate was presented", "没有获取到证书");

@@ -130,12 +130,21 @@ export class ClusterView {
 
 /** A rule that examines each member that responds. */
 export function eachMember(check: (member: LiveMember, cluster: ClusterView) => Verdict): Rule {
-  return (cluster) =>
-    cluster.live.map((member) => {
+  return (cluster) => [
+    ...cluster.live.map((member) => {
       const verdict = check(member, cluster);
       if (verdict && "en" in verdict) return about(verbatim(member.name), verdict);
       return verdict && { member: member.name, ...verdict };
-    });
+    }),
+    ...notExamined(cluster),
+  ];
+}
+
+/** The reasons why a check of all members has not passed, although it found nothing. */
+export function notExamined(cluster: ClusterView): Text[] {
+  return cluster.members
+    .filter(({ id }) => !cluster.find(id))
+    .map(({ name }) => t(`${name} was not examined`, `未能检查 ${name}`));
 }
 
 export const NO_METRICS = t("/metrics is not available", "无法访问 /metrics");

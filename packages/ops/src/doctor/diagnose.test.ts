@@ -107,6 +107,36 @@ test("a stalled member does not count for the failures that the cluster tolerate
   assert.deepEqual([tolerated(5), tolerated(6)], [0, 1]);
 });
 
+test("members differ if their releases or commits do, or if one runs upstream", () => {
+  const build = (release: string, commit: string) =>
+    `etcd_server_build_info{commit="${commit}",release="${release}"} 1`;
+  const evidence = (...builds: string[]) => {
+    const endpoints = builds.map((text, i) => {
+      const metrics = Metrics.parse(`etcd_server_version{server_version="3.7.1"} 1\n${text}`);
+      const sample = { id: `${i + 1}`, atMs: NOW_MS, metrics };
+      return { endpoint: `e${i}`, before: sample, after: sample, probes: [] };
+    });
+    return examine({ endpoints }).find(({ id }) => id === "version-mismatch")?.evidence;
+  };
+  const first = build("0.1.0", "a");
+  assert.deepEqual(
+    [first, build("0.1.0", "b"), build("0.2.0", "a"), ""].map((second) => evidence(first, second)),
+    [
+      undefined,
+      "1 runs etcd-ts 0.1.0+a, 2 runs etcd-ts 0.1.0+b.",
+      "1 runs etcd-ts 0.1.0+a, 2 runs etcd-ts 0.2.0+a.",
+      "1 runs etcd-ts 0.1.0+a, 2 runs 3.7.1.",
+    ],
+  );
+});
+
+test("a check of every member does not pass while one of them was not examined", () => {
+  const ids = ["version-mismatch", "no-checksums"];
+  const passed = (more: string) =>
+    reportOf({ before: `etcd_server_page_checksums 1\n${more}` }).passed.filter((id) => ids.includes(id));
+  assert.deepEqual([passed(""), passed(peers("known", "2"))], [ids, []]);
+});
+
 test("a disk is judged by its recent syncs, and not by one outlier", () => {
   assert.equal(findings({ after: syncs(5, 0, 1) }), "");
   assert.equal(findings({ after: syncs(1000, 0, 9) }), "");

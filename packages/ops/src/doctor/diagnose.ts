@@ -50,6 +50,8 @@ export interface MemberSummary {
   readonly state: "leader" | "follower" | "learner" | "down" | "unknown";
   readonly endpoint?: string;
   readonly version?: string;
+  /** The release and commit of etcd-ts. */
+  readonly release?: string | undefined;
   readonly sizeBytes?: number;
   readonly quotaBytes?: number;
   readonly fsyncMs?: number | undefined;
@@ -149,6 +151,7 @@ function summarize(member: MemberView, cluster: ClusterView): MemberSummary {
     state: now.isLeader ? "leader" : now.isLearner ? "learner" : "follower",
     endpoint,
     version: now.version,
+    release: now.release,
     sizeBytes: now.sizeBytes,
     quotaBytes: now.quotaBytes,
     fsyncMs: meanMs(live, FSYNC),

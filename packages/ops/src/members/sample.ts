@@ -71,12 +71,15 @@ export function stateOf({ status, metrics, atMs }: Sample) {
     metrics!
       .series("etcd_debugging_server_alarms")
       .map(({ labels, value }) => value > 0 && { type: labels.alarm_type, id: labels.server_id! });
+  const build = metrics?.series("etcd_server_build_info")[0]?.labels;
   return {
     status,
     metrics,
     metric,
     alarms: alarms.flatMap((alarm) => alarm || []),
     version: status?.version ?? metrics?.series("etcd_server_version")[0]?.labels.server_version ?? "",
+    /** Such as `0.1.0+1a2b3c4d`. Undefined for upstream, and without metrics. */
+    release: build && `${build.release}+${build.commit}`,
     hasLeader: status ? status.leader !== 0n : metric("server_has_leader") > 0,
     isLeader: status ? status.leader === status.header?.memberId : metric("server_is_leader") > 0,
     isLearner: status?.isLearner ?? metric("server_is_learner") > 0,

@@ -13,6 +13,8 @@ const FIELD = (name: string) => new RegExp(`("${name}" : )(?!0$)\\S.*$`, "gm");
 const JSON_NUMBER = (name: string) => new RegExp(`("${name}":)\\d+`, "g");
 
 const PATTERNS: [RegExp, string][] = [
+  // Only our programs print this line.
+  [/^Release: \S+$/gm, "Release: <release>"],
   // Client log lines (JSON on standard error).
   [/"ts":"[^"]*"/g, '"ts":"<ts>"'],
   [/"caller":"[^"]*"/g, '"caller":"<caller>"'],

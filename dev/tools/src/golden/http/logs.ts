@@ -2,11 +2,14 @@ import type { Json, Mask } from "../mask.ts";
 
 const HIDDEN = new Set(["level", "ts", "caller", "msg", "stacktrace"]);
 
+/** This warning depends on the player's Node and on the date. `log-lines.test.ts` checks it. */
+const OLD_NODE = "this version of Node no longer gets security fixes";
+
 /** Parses JSON log lines; a line that is not JSON becomes {text}. */
 export function parseLog(text: string) {
   return text
     .split("\n")
-    .filter(Boolean)
+    .filter((line) => line !== "" && !line.includes(OLD_NODE))
     .map((line) => {
       try {
         return JSON.parse(line);
