@@ -5,6 +5,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { eventually, freePort, ROOT, scratch } from "@etcd-ts/harness";
+import { allServices, type Method } from "@etcd-ts/proto";
 import { listen, PUT, send } from "../fixtures/console-requests.ts";
 import { startEmbedded } from "../fixtures/embedded.ts";
 
@@ -29,6 +30,29 @@ test("a member checks Host and Origin, and serves only the console's files", asy
   assert.doesNotMatch(policy, /unsafe/);
   for (const path of ["..%2fetcd.js", "%2e%2e/etcd.js", "index.html", "x.constructor", "api/debug/vars"])
     assert.notEqual((await send(url, `/console/${path}`)).status, 200, path);
+});
+
+test("a read-only console rejects every method but these reads, also when it would relay them", async (t) => {
+  const { server, clientUrl: url } = await startEmbedded(t, { flags: { "console-read-only": true } });
+  const methods = allServices.flatMap((service) => Object.values<Method>(service.methods));
+  for (const headers of [{}, { "grpc-metadata-member": "http://127.0.0.1:1" }]) {
+    const allowed = new Set<string>();
+    for (const { name, gatewayPaths } of methods)
+      for (const path of gatewayPaths) {
+        // No method accepts this body, so nothing runs, and no stream stays open.
+        const { text } = await send(url, `/console/api${path}`, headers, "[");
+        if (!text.includes("the console is read-only")) allowed.add(name);
+      }
+    assert.equal(
+      [...allowed].sort().join(" "),
+      "AuthStatus Authenticate Clients LeaseLeases LeaseTimeToLive MemberList Prefixes Range " +
+        "RoleGet RoleList Status UserGet UserList Watch",
+    );
+  }
+  for (const path of ["v3/kv/put", "v3/kv/range/../put", "v3/kv/%70ut", "v3beta/kv/put"])
+    await send(url, `/console/api/${path}`, {}, PUT);
+  assert.equal(await server.client().count(), 0);
+  assert.equal((await send(url, "/v3/kv/put", {}, PUT)).status, 200, "the client port is not restricted");
 });
 
 test("with the console, and only then, a browser is led to it from the root", async (t) => {

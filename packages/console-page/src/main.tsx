@@ -11,7 +11,7 @@ import { SpaceView } from "./cluster/space-view.tsx";
 import { contains, parseKey } from "./keys/key.ts";
 import { PrefixView } from "./keys/prefix-view.tsx";
 import { Tree } from "./keys/tree.tsx";
-import { identity, runSession, signIn, signOut, state } from "./session.ts";
+import { identity, isReadOnly, runSession, signIn, signOut, state } from "./session.ts";
 import { Overlays, useSubmit } from "./ui/dialog.tsx";
 import { Button, Empty, Failure, Field, Icon, Notice, type Parent, Spinner } from "./ui/elements.tsx";
 import { language, t } from "./ui/locale.ts";
@@ -55,6 +55,7 @@ function App() {
               </a>
             ))}
         </nav>
+        {isReadOnly.value && <span class="badge">{t("Read-only", "只读")}</span>}
         <ConnectionBadge />
         {sessionStorage.user && (
           <Button class="quiet" onClick={signOut}>

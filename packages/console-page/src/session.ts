@@ -43,6 +43,8 @@ export const onlineAtMs = signal<number | undefined>(undefined);
 /** The last known members, and the one that has listed them. */
 export const membership = signal<{ members: readonly Member[]; ownId: bigint } | undefined>(undefined);
 export const identity = signal<Identity | undefined>(undefined);
+/** Whether the page's server rejects changes, whatever the user's permissions are. */
+export const isReadOnly = signal(false);
 /** Changes when views should load again: after a write, and after an outage. */
 export const generation = signal(0);
 export const isVisible = signal(!document.hidden);
@@ -199,13 +201,19 @@ async function openSession(): Promise<string> {
     : undefined;
   if (token) history.replaceState(null, "", location.pathname);
   const response = exchange?.ok ? exchange : await send(ANY_MEMBER, `${API}/session`, { method: "POST" });
-  const { secret, user = "" } = await response.json();
+  const { secret, user = "", ...mode } = await response.json();
+  isReadOnly.value = mode.isReadOnly === true;
   if (secret) localStorage.secret = secret;
   return user;
 }
 
-/** Finds the user's permissions. Reading roles needs a quorum, so it is avoided where possible. */
 async function identify(user: string): Promise<Identity> {
+  const found = await permissionsOf(user);
+  return isReadOnly.value ? { ...found, writable: [] } : found;
+}
+
+/** Finds the user's permissions. Reading roles needs a quorum, so it is avoided where possible. */
+async function permissionsOf(user: string): Promise<Identity> {
   try {
     await probe();
     if (user === "" || user === "root" || !(await etcd.raw.auth.authStatus({}, HEARTBEAT_CALL)).enabled)

@@ -20,6 +20,7 @@ import {
 } from "@etcd-ts/http";
 import { keepsTls } from "@etcd-ts/ops";
 import { allServices, ClusterService, MaintenanceService, type Method } from "@etcd-ts/proto";
+import { readOnly } from "./read-only.ts";
 import { type Metadata, relay } from "./relay.ts";
 import { ROOT_PATH, site } from "./site.ts";
 
@@ -30,6 +31,7 @@ export interface LoopbackConsoleOptions {
   readonly httpGet: HttpGet;
   /** The user that the client's credentials name, or empty. */
   readonly user: string;
+  readonly isReadOnly: boolean;
   /** 0 selects a free port. */
   readonly port: number;
   onUnexpected(error: unknown): void;
@@ -43,6 +45,7 @@ const RESOLVE_TIMEOUT_MS = 2000;
 export async function loopbackConsole(
   options: LoopbackConsoleOptions,
 ): Promise<{ link: string; close(): void }> {
+  const { user, isReadOnly } = options;
   const budget = new ByteBudget(MEMORY_BYTES_MAX);
   const methods = allServices.flatMap((service) => Object.values<Method>(service.methods));
   const toCluster = relay({ ...options, budget, methods, resolve: resolver(options) });
@@ -53,13 +56,13 @@ export async function loopbackConsole(
     if (url.path === "/session" && !isTokenUsed && equals(given, token)) isTokenUsed = true;
     else if (!equals(given, secret)) return respondWithError(exchange, 401, "the link has expired");
     if (url.path !== "/session") return toCluster(exchange, url);
-    exchange.respond(200, [JSON_TYPE], JSON.stringify({ secret, user: options.user }));
+    exchange.respond(200, [JSON_TYPE], JSON.stringify({ secret, user, isReadOnly }));
   };
   const routes = new Routes();
   // Any port is accepted, because an SSH tunnel can change it.
   routes.add(
     ROOT_PATH,
-    site(({ host }) => /^(127\.0\.0\.1|localhost)(:\d+)?$/.test(host), api),
+    site(({ host }) => /^(127\.0\.0\.1|localhost)(:\d+)?$/.test(host), isReadOnly ? readOnly(api) : api),
   );
   const http = new Http1Server({ budget, onUnexpected: options.onUnexpected }, (request) =>
     serveRequest(new Http1Exchange(request), routes),

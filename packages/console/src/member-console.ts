@@ -10,6 +10,7 @@ import type { ByteBudget } from "@etcd-ts/base";
 import { Client, createHttpGet, type Transport } from "@etcd-ts/client";
 import { type Exchange, type Handler, JSON_TYPE } from "@etcd-ts/http";
 import { ClusterService, MaintenanceService, UsageService } from "@etcd-ts/proto";
+import { readOnly } from "./read-only.ts";
 import { MEMBER_HEADER, PAGES, relay } from "./relay.ts";
 import { leadToConsole, ROOT_PATH, site } from "./site.ts";
 
@@ -26,13 +27,14 @@ export interface MemberConsoleParts {
   readonly hosts: readonly string[];
   /** Authorities of the other members' certificates, besides the public ones. Read once. */
   readonly caFiles: readonly string[];
+  readonly isReadOnly: boolean;
   readonly budget: ByteBudget;
   onUnexpected(error: unknown): void;
 }
 
 /** `routes` are the handlers by path. */
 export function memberConsole(parts: MemberConsoleParts): { routes: Record<string, Handler>; close(): void } {
-  const { ownUrls } = parts;
+  const { ownUrls, isReadOnly } = parts;
   const isSecure = ownUrls.some((url) => url.startsWith("https:"));
   const own = isSecure ? parts.caFiles.map((path) => readFileSync(path)) : [];
   const transport: Transport = { tls: own.length === 0 ? {} : { ca: [...rootCertificates, ...own] } };
@@ -57,13 +59,14 @@ export function memberConsole(parts: MemberConsoleParts): { routes: Record<strin
   // DNS rebinding needs a name that the attacker controls, and fails against a certificate.
   const isOwnHost = ({ tls, host }: Exchange) =>
     tls || isIP(hostName(host)) !== 0 || names.includes(hostName(host));
-  const serve = site(isOwnHost, (exchange, url) => {
+  const api: Handler = (exchange, url) => {
     const member = exchange.header(MEMBER_HEADER);
-    if (url.path === "/session") exchange.respond(200, [JSON_TYPE], "{}");
+    if (url.path === "/session") exchange.respond(200, [JSON_TYPE], JSON.stringify({ isReadOnly }));
     else if (member !== undefined && !ownUrls.includes(member)) toOthers(exchange, url);
     else if (PAGES.has(url.path)) parts.pages(exchange, url);
     else parts.gateway(exchange, url);
-  });
+  };
+  const serve = site(isOwnHost, isReadOnly ? readOnly(api) : api);
   return { routes: { "/": leadToConsole, [ROOT_PATH]: serve }, close: () => client.close() };
 }
 

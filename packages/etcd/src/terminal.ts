@@ -41,7 +41,9 @@ export function summaryText(config: Config, etcdctl = "etcdctl"): string {
     ["metrics", list(config.listenMetricsUrls)],
     [
       "console",
-      config.console && web ? `${web.text.replace(/\b0\.0\.0\.0|\[::\]/, "localhost")}/console` : "",
+      (config.console || config.consoleReadOnly) && web
+        ? `${web.text.replace(/\b0\.0\.0\.0|\[::\]/, "localhost")}/console`
+        : "",
     ],
     ["data", resolve(config.dataDir)],
     ["try", firstCommand(config, etcdctl)],

@@ -64,8 +64,8 @@ export async function startCluster(t: TestContext, { server, size, hasAuth }: Se
 }
 
 /** Runs `etcdctl console` until the test ends. */
-export async function startLoopback(t: TestContext, flags: readonly string[]) {
-  const etcdctl = new ServerProcess(ours("etcdctl"), [...LONG_TIMEOUTS, ...flags, "console"]);
+export async function startLoopback(t: TestContext, flags: readonly string[], own: readonly string[] = []) {
+  const etcdctl = new ServerProcess(ours("etcdctl"), [...LONG_TIMEOUTS, ...flags, "console", ...own]);
   t.after(() => etcdctl.stop("SIGKILL"));
   await etcdctl.logged("It works once");
   const link = await eventually(async () => /^(http\S+)\n/.exec(etcdctl.stdout)![1]!);

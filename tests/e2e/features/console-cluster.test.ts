@@ -82,6 +82,10 @@ for (const server of ["ours", "upstream"] as const) {
       await ui.shows("Connection refused", row("m3"));
       await links("m1 – m2: connected; m1 – m3: not connected; m2 – m3: not connected");
       await ui.shows("The next failure of a voter stops the cluster");
+      if (!isOurs) return;
+      await ui.shows("On for 2 of 3", tile("Page checksums"));
+      await ui.shows("Not reported by m3", tile("Page checksums"));
+      await ui.lists(tile("Continuous backup").getByText("Up to date"), []);
     });
 
     await t.test("without a quorum, the view opens, and the member is not called unresponsive", async () => {

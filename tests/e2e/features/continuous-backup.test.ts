@@ -89,6 +89,15 @@ test("upstream restores leases and users, and revisions never go backwards", {
   await assert.rejects(etcdctl(member, "get", "plain"), /user name is empty/);
 });
 
+test("the list of changes escapes the control characters of a key", async (t) => {
+  const url = scratch();
+  const member = await memberOf(t, url);
+  await etcdctl(member, "put", "a\x1b\u009b\u202e键", "");
+  await archived(member, 2);
+  const text = await mustRun(ours("etcdutl"), ["backup", "changes", url]);
+  assert.ok(text.endsWith('first "a\\u001b\\u{9b}\\u{202e}键"\n'), text);
+});
+
 test("a restarted or forced member continues its timeline; one that was restored by hand is adopted", async (t) => {
   const [url, output] = [scratch(), join(scratch(), "out.db")];
   const member = await memberOf(t, url);

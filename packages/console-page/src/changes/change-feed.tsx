@@ -11,6 +11,7 @@ import { href } from "../ui/route.ts";
 import { useLoad } from "../ui/use-load.ts";
 import { Editor } from "../value/editor.tsx";
 import { formatsOf } from "../value/formats.ts";
+import { useMask } from "../value/mask.tsx";
 import { type Entry, Feed, type FeedChange, type Gap, ITEMS_MAX } from "./feed.ts";
 
 type Shown = Pick<Feed, "items" | "since" | "end" | "isWatching">;
@@ -245,6 +246,7 @@ function Summary({ kind, sizeBefore, size: sizeAfter, excerpt }: FeedChange) {
 }
 
 function Difference({ change: { key, sizeBefore }, revision }: { change: FeedChange; revision: number }) {
+  const mask = useMask(key);
   const versions = useLoad(async (signal) => {
     const revisions = sizeBefore === undefined ? [revision] : [revision - 1, revision];
     const found = await Promise.all(revisions.map((at) => keyReader(signal).get(key, at)));
@@ -254,7 +256,8 @@ function Difference({ change: { key, sizeBefore }, revision }: { change: FeedCha
     <div class="difference">
       <Await value={versions}>
         {(found) =>
-          found.length > 0 && (
+          found.length > 0 &&
+          (mask(...found) ?? (
             <Editor
               format={formatsOf(found.at(-1)!.value)[0]!}
               panes={found.map(({ modRevision, value }) => ({
@@ -262,7 +265,7 @@ function Difference({ change: { key, sizeBefore }, revision }: { change: FeedCha
                 content: value,
               }))}
             />
-          )
+          ))
         }
       </Await>
     </div>

@@ -9,6 +9,7 @@ import type { RawApi } from "@etcd-ts/client/raw";
 import { decodeEvent, decodeKeyValue, EventType } from "@etcd-ts/proto";
 import { encodeSpan, type Key, keySpan, type Span } from "../keys/key.ts";
 import { watchSpans } from "../keys/watch.ts";
+import { isSecret } from "../value/secret.ts";
 import { type Excerpt, excerptOf } from "./excerpt.ts";
 
 export interface FeedChange {
@@ -128,12 +129,14 @@ export class Feed {
         unfinished.count++;
         if (unfinished.count > CHANGES_MAX) continue;
         const before = event.prevKv && decodeKeyValue(event.prevKv).value;
+        const name = keyString(key);
+        const isMasked = [before, value].some((bytes) => bytes && isSecret(name, bytes));
         unfinished.changes.push({
-          key: keyString(key),
+          key: name,
           kind: event.type === EventType.DELETE ? "deleted" : version === 1 ? "created" : "changed",
           sizeBefore: before?.length,
           size: value.length,
-          excerpt: excerptOf(before ?? new Uint8Array(), value),
+          excerpt: isMasked ? undefined : excerptOf(before ?? new Uint8Array(), value),
         });
       }
       if (!fragment) unfinished = undefined;

@@ -108,7 +108,7 @@ function summarize({ members, health, staleSinceMs }: Parameters<typeof Headline
       t("An alarm is active", "存在告警"),
       causes + t("The cluster rejects writes.", "集群会拒绝写入。"),
     ],
-    degraded: ["warn", t("Available, but degraded", "可用，但已降级"), causes + margin],
+    degraded: ["warn", t("Available, but degraded", "可用，但部分异常"), causes + margin],
     healthy:
       members.length === 1
         ? [
@@ -192,6 +192,9 @@ function backupOf(ours: readonly MemberState[], all: readonly MemberState[]): Su
   if (BACKUP_FAILURES.some((name) => highest(name) > 0)) return ["bad", t("Failing", "出现故障"), detail];
   // A member that is cut off has nothing to upload, and so reports no lag.
   if (lag === 0 && !backers.some(({ report }) => report!.hasLeader)) return ["", "?", detail];
+  // A failure is reported only by the member that has it.
+  const unknown = all.filter(({ metrics }) => !metrics);
+  if (lag === 0 && unknown.length > 0) return ["", "?", notReportedBy(unknown)];
   if (lag === 0) return ["", t("Up to date", "已是最新"), detail];
   const behind = age(Math.max(1, lag));
   return [
@@ -206,14 +209,16 @@ function checksumsOf(ours: readonly MemberState[], all: readonly MemberState[]):
   const count = values("").filter((value) => value > 0).length;
   const scannedAt = Math.min(...values("_scanned_timestamp_seconds"));
   const old = age(Date.now() / 1000 - scannedAt);
-  if (count < ours.length)
-    return [
-      "warn",
-      t(`Off on ${ours.length - count} of ${all.length}`, `${ours.length - count} 个成员未开启`),
-      t("Defragment to add them", "碎片整理后即可添加"),
-    ];
+  const some = t(`On for ${count} of ${all.length}`, `${all.length} 个成员中 ${count} 个已开启`);
+  const missing = all.filter((member) => !ours.includes(member));
+  if (missing.length > 0) return ["warn", some, notReportedBy(missing)];
+  if (count < all.length) return ["warn", some, t("Defragment to add them", "碎片整理后即可添加")];
   const scan =
     scannedAt > 0 ? t(`Verified ${old} ago`, `${old}前已校验`) : t("No full scan yet", "尚未完整扫描");
-  const missing = all.flatMap((member) => (ours.includes(member) ? [] : member.name)).join(", ");
-  return ["", t("On", "已开启"), missing ? t(`Not reported by ${missing}`, `${missing} 未报告`) : scan];
+  return ["", t("On", "已开启"), scan];
+}
+
+export function notReportedBy(members: readonly MemberState[]): string {
+  const names = members.map(({ name }) => name).join(", ");
+  return t(`Not reported by ${names}`, `${names} 未报告`);
 }

@@ -6,12 +6,15 @@ import uPlot from "uplot";
 import { Card } from "../ui/elements.tsx";
 import { rounded, t, timeOfDay } from "../ui/locale.ts";
 import type { MemberState } from "./health.ts";
+import { notReportedBy } from "./overview.tsx";
 
 type Point = ReturnType<typeof measure>;
 
 interface PlotProps {
   readonly title: string;
   readonly unit: string;
+  /** The members that the latest point leaves out. */
+  readonly missing: readonly MemberState[];
   readonly points: readonly Point[];
   readonly series: readonly (readonly [name: keyof Point, label: string])[];
 }
@@ -31,12 +34,14 @@ export function Plots({ members }: { members: readonly MemberState[] }) {
     past.current = { members, atMs: Date.now(), points: atMs ? [...recent, measure(before, members)] : [] };
   }
   const { points } = past.current;
+  const missing = members.filter(({ metrics }) => !metrics);
   const [writes, reads] = [t("Writes", "写"), t("Reads", "读")];
   return (
     <div class="plots">
       <Plot
         title={t("Requests per second", "每秒请求数")}
         unit=""
+        missing={missing}
         points={points}
         series={[
           ["writes", writes],
@@ -46,6 +51,7 @@ export function Plots({ members }: { members: readonly MemberState[] }) {
       <Plot
         title={t("Request latency, p99", "请求延迟 p99")}
         unit=" ms"
+        missing={missing}
         points={points}
         series={[
           ["writeMs", writes],
@@ -55,6 +61,7 @@ export function Plots({ members }: { members: readonly MemberState[] }) {
       <Plot
         title={t("Disk latency, p99", "磁盘延迟 p99")}
         unit=" ms"
+        missing={missing}
         points={points}
         series={[
           ["fsyncMs", "WAL"],
@@ -98,7 +105,7 @@ function measure(before: readonly MemberState[], members: readonly MemberState[]
   };
 }
 
-function Plot({ title, unit, points, series }: PlotProps) {
+function Plot({ title, unit, missing, points, series }: PlotProps) {
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | undefined>(undefined);
   const text = (value?: number | null) => (typeof value === "number" ? rounded(value) + unit : "–");
@@ -160,7 +167,16 @@ function Plot({ title, unit, points, series }: PlotProps) {
     Object.assign(plot.current!.ctx.canvas, { role: "img", ariaLabel: peaks.join(", ") });
   });
   return (
-    <Card title={title} actions={points.length === 0 && <small>{t("Measuring…", "测量中…")}</small>}>
+    <Card
+      title={title}
+      actions={
+        points.length === 0 ? (
+          <small>{t("Measuring…", "测量中…")}</small>
+        ) : (
+          missing.length > 0 && <small>{notReportedBy(missing)}</small>
+        )
+      }
+    >
       <div class="plot" ref={box} />
     </Card>
   );

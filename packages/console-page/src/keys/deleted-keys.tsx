@@ -225,7 +225,7 @@ async function readLastValues(rows: readonly Deletion[], signal: AbortSignal): P
     if (row.last !== undefined || bytes > VALUE_BYTES_MAX) continue;
     try {
       const { value } = (await keyReader(signal).get(row.key, row.revision - 1))!;
-      row.last = previewOf(value);
+      row.last = previewOf(row.key, value);
       bytes += value.length;
     } catch (error) {
       if (reasonOf(error) !== "compacted") throw error;

@@ -116,7 +116,11 @@ export async function readListing(
   let bytes = 0;
   for await (const pairs of reader.lookup(rows.flatMap(({ key, preview }) => (preview ? [] : key)))) {
     for (const { key, value, lease } of pairs) {
-      Object.assign(byKey.get(keyString(key))!, { size: value.length, lease, preview: previewOf(value) });
+      Object.assign(byKey.get(keyString(key))!, {
+        size: value.length,
+        lease,
+        preview: previewOf(keyString(key), value),
+      });
       bytes += value.length;
     }
     if (bytes > VALUE_BYTES_MAX) break;

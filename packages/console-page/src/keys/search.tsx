@@ -7,6 +7,7 @@ import { useSubmit } from "../ui/dialog.tsx";
 import { Bar, Button, Card, Empty, Failure, keyHrefAt, type Parent } from "../ui/elements.tsx";
 import { keyCount, t } from "../ui/locale.ts";
 import { hrefWith, navigate, route } from "../ui/route.ts";
+import { isSecret } from "../value/secret.ts";
 import { type Key, parseKey, prefixSpan, shortKey } from "./key.ts";
 
 interface Scope {
@@ -95,7 +96,9 @@ function Matches({ prefix, revision, text, keysOnly }: Scope & { text: string; k
           at < 0
             ? [0, 2 * CONTEXT_BYTES]
             : [Math.max(0, at - CONTEXT_BYTES), at, after, after + CONTEXT_BYTES];
-        const excerpt = cuts.slice(1).map((cut, i) => readable(pair.value.subarray(cuts[i], cut)));
+        const excerpt = isSecret(key, pair.value)
+          ? ["Kubernetes Secret"]
+          : cuts.slice(1).map((cut, i) => readable(pair.value.subarray(cuts[i], cut)));
         matches.push({ key, excerpt });
         if (matches.length === MATCHES_MAX) break;
       }

@@ -1,7 +1,8 @@
 /** A value in one line. It keeps no reference to the value, which can have megabytes. */
 
 import { keyString } from "@etcd-ts/base";
-import { hexByte } from "./key.ts";
+import { isSecret } from "../value/secret.ts";
+import { hexByte, type Key } from "./key.ts";
 
 export interface Preview {
   readonly kind: "text" | "binary" | "kubernetes" | "encrypted";
@@ -12,7 +13,8 @@ const TEXT_BYTES = 240;
 const BINARY_BYTES = 16;
 
 /** Of a Kubernetes object, it shows only the type. The key has its name, and it may be a secret. */
-export function previewOf(value: Uint8Array): Preview {
+export function previewOf(key: Key, value: Uint8Array): Preview {
+  if (isSecret(key, value)) return { kind: "kubernetes", text: "v1 Secret" };
   const head = value.subarray(0, TEXT_BYTES);
   const bytes = keyString(head);
   if (bytes.startsWith("k8s:enc:")) return { kind: "encrypted", text: "" };

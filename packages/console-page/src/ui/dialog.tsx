@@ -3,7 +3,7 @@
 import { signal } from "@preact/signals";
 import type { VNode } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { generation, noteFailure } from "../session.ts";
+import { generation, isReadOnly, noteFailure } from "../session.ts";
 import { awaited, Button, Failure, type IconName, type Parent, Spinner } from "./elements.tsx";
 import { t } from "./locale.ts";
 
@@ -138,7 +138,10 @@ export function Dialog({ title, verb, isDangerous, isDisabled, run, children }: 
   );
 }
 
-/** A button that opens a {@link Dialog}. With `isCompact`, it shows only its icon. */
+/**
+ * A button that opens a {@link Dialog}, for an action that the read-only mode rejects. With
+ * `isCompact`, it shows only its icon.
+ */
 export function Action({
   icon,
   isCompact,
@@ -148,6 +151,7 @@ export function Action({
     <Button
       {...(icon && { icon })}
       {...(isCompact && { class: "quiet", "aria-label": props.title, title: props.title })}
+      disabled={isReadOnly.value}
       onClick={() => openDialog(<Dialog {...props} />)}
     >
       {!isCompact && props.verb}

@@ -29,6 +29,7 @@ import { Edit } from "./edit.tsx";
 import { Editor } from "./editor.tsx";
 import { type Format, formatHex, formatsOf } from "./formats.ts";
 import { type History as KeyHistory, readVersions } from "./history.ts";
+import { type Mask, useMask } from "./mask.tsx";
 import { useLiveKey, type Version } from "./versions.ts";
 
 const HISTORY_PAGE = 20;
@@ -38,6 +39,7 @@ export function ValueView({ name }: { name: Key }) {
   const live = useLiveKey(name);
   const { current, latest } = live.data ?? {};
   const [edited, setEdited] = useState<Version>();
+  const mask = useMask(name);
   const formats = useMemo(() => (latest ? formatsOf(latest.value) : []), [latest]);
   const chosen = formats.find((format) => format === wanted);
   const format = chosen ?? formats[0] ?? "text";
@@ -75,7 +77,12 @@ export function ValueView({ name }: { name: Key }) {
             >
               {t("Delete", "删除")}
             </Button>
-            <Button icon="edit" class="primary" disabled={!mayWrite} onClick={() => setEdited(current)}>
+            <Button
+              icon="edit"
+              class="primary"
+              disabled={!mayWrite || mask(current) !== undefined}
+              onClick={() => setEdited(current)}
+            >
               {t("Edit", "编辑")}
             </Button>
           </>
@@ -92,17 +99,19 @@ export function ValueView({ name }: { name: Key }) {
           </Fact>
         </dl>
       )}
-      {current && previewOf(current.value).kind === "encrypted" && (
+      {current && previewOf(name, current.value).kind === "encrypted" && (
         <Notice>{t("Kubernetes has encrypted this value.", "此值已被 Kubernetes 加密。")}</Notice>
       )}
       {edited ? (
-        <Edit
-          name={name}
-          original={edited}
-          current={current}
-          shownAs={format}
-          onEnd={() => setEdited(undefined)}
-        />
+        (mask(current) ?? (
+          <Edit
+            name={name}
+            original={edited}
+            current={current}
+            shownAs={format}
+            onEnd={() => setEdited(undefined)}
+          />
+        ))
       ) : (
         <Await value={live}>
           {() => (
@@ -128,9 +137,11 @@ export function ValueView({ name }: { name: Key }) {
                 )}
               </header>
               {tab === "history" ? (
-                <History name={name} current={current} format={chosen} />
+                <History name={name} current={current} format={chosen} mask={mask} />
               ) : current ? (
-                <Editor format={format} panes={[{ label: t("Value", "值"), content: current.value }]} />
+                (mask(current) ?? (
+                  <Editor format={format} panes={[{ label: t("Value", "值"), content: current.value }]} />
+                ))
               ) : (
                 <Empty
                   icon="key"
@@ -161,7 +172,7 @@ interface KeyProps {
   readonly current: Version | undefined;
 }
 
-function History({ name, current, format }: KeyProps & { format: Format | undefined }) {
+function History({ name, current, format, mask }: KeyProps & { format: Format | undefined; mask: Mask }) {
   const { revision, until } = route.value.parameters;
   const from = Number(until) || 0;
   // One more version is read than is listed, for the last difference. The list does not move on a
@@ -229,10 +240,12 @@ function History({ name, current, format }: KeyProps & { format: Format | undefi
           {() =>
             shown ? (
               <>
-                <Editor
-                  format={format ?? formatsOf(shown.value)[0]!}
-                  panes={older ? [pane(older), pane(shown)] : [pane(shown)]}
-                />
+                {mask(older, shown) ?? (
+                  <Editor
+                    format={format ?? formatsOf(shown.value)[0]!}
+                    panes={older ? [pane(older), pane(shown)] : [pane(shown)]}
+                  />
+                )}
                 {shown.modRevision !== current?.modRevision && contains(identity.value!.writable, name) && (
                   <footer class="row">
                     <Action

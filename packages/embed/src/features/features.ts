@@ -22,7 +22,8 @@ const FEATURES: readonly ((config: Config, context: LoadContext) => Promise<Atta
   async () => attachChecksumScan,
   async () => attachTop,
   async () => attachStallMonitor,
-  async (config) => config.console && (await import("./web-console.ts")).attachConsole,
+  async (config) =>
+    (config.console || config.consoleReadOnly) && (await import("./web-console.ts")).attachConsole,
 ];
 
 /**

@@ -1,4 +1,4 @@
-/** `--console`: serves the web console on the client ports. */
+/** `--console` and `--console-read-only`: serves the web console on the client ports. */
 
 import { consoles } from "@etcd-ts/console";
 import type { Attach } from "./feature.ts";
@@ -14,6 +14,7 @@ export const attachConsole: Attach = ({ config, handle }) => {
         pages: (exchange, url) => monitoring.serve(exchange, url),
         ownUrls: config.advertiseClientUrls.map(({ text }) => text),
         clusterUrls: () => handle.view.membership.list().flatMap(({ clientUrls }) => clientUrls),
+        isReadOnly: config.consoleReadOnly,
         hosts: config.hostWhitelist,
         caFiles: [config.trustedCaFile, config.peerTrustedCaFile].filter((path) => path !== ""),
         onUnexpected: (error) => options.onUnexpected?.(error),

@@ -67,6 +67,11 @@ export const GENERAL_FLAGS = {
  */
 export const OWN_FLAGS = {
   console: flag(BOOL, false, "Serve the web console under /console on the client URLs."),
+  "console-read-only": flag(
+    BOOL,
+    false,
+    "Serve the web console, and reject changes through it. This does not restrict other clients.",
+  ),
   "values-in-memory-megabytes": flag(
     UINT,
     0,

@@ -17,6 +17,7 @@ export const consoleCommand: Command = command({
   isOwn: true,
   flags: {
     port: ["int", 0, "port to listen on (default: any free port)"],
+    "read-only": ["bool", false, "reject changes through the console"],
   },
   run: action(async (session, args) => {
     if (args.length > 0) throw badArguments("console command takes no arguments");
@@ -32,6 +33,7 @@ export const consoleCommand: Command = command({
       endpoints,
       httpGet,
       port,
+      isReadOnly: session.flags["read-only"],
       user: await userOf(session),
       onUnexpected: console.error,
     };
