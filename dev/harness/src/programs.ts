@@ -22,6 +22,15 @@ export function upstream(name: ProgramName, version = RELEASES["3.7"]): string {
   return resolve(ROOT, process.env.ETCD_UPSTREAM_DIR || ".upstream", version, name);
 }
 
+/** The oldest build of etcd-ts from which an upgrade is tested. */
+export const EARLIER_COMMIT = "a7cb34982c863969730f39730a52024a086cbb3b";
+/** Its checkout, reduced to what runs. `npm run upstream -- earlier` builds it. */
+export const EARLIER_BUILD = resolve(
+  ROOT,
+  process.env.ETCD_UPSTREAM_DIR || ".upstream",
+  `etcd-ts-${EARLIER_COMMIT.slice(0, 8)}`,
+);
+
 /** For a test's option `skip`: false, or the reason why it cannot run here. */
 export function withoutUpstream(...names: readonly ProgramName[]): string | false {
   const missing = names.filter((name) => !existsSync(upstream(name)));

@@ -31,6 +31,15 @@ for (const path of PAGES.filter(isSelected)) {
   });
 }
 
+if (isSelected("docs/guides/migration.md"))
+  test("the migration guide also works for a cluster of 3.6", {
+    skip: skip || withoutUpstream("etcd", "etcdctl"),
+  }, () => {
+    const page = read("docs/guides/migration.md");
+    assert.ok(page.includes("/../3.5."));
+    return followGuide(page.replace("/../3.5.", "/../3.6."));
+  });
+
 /** Forwards the peer port of each member to port 2381, with 100 ms of delay in each direction. */
 const DELAY_PROXY = `net.createServer({ noDelay: true }, (client) => {
   const server = net.connect({ host: client.localAddress, port: 2381, noDelay: true });
