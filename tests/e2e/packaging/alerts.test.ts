@@ -24,6 +24,19 @@ type Series = [metric: string, bad: string, good: string];
 
 /** The minute at which the alert must fire for the first cluster alone. The clock starts at 0. */
 const CASES: Record<string, [minute: number, ...series: Series[]]> = {
+  EtcdNoLeader: [5, ["etcd_server_has_leader", "1 0x4", "1x4 0"]],
+  // A rolling restart of three members elects at most three leaders.
+  EtcdFrequentElections: [15, ["etcd_server_leader_changes_seen_total", "1+1x15", "1 2 3 4x12"]],
+  EtcdQuotaAlmostFull: [
+    15,
+    ["etcd_mvcc_db_total_size_in_bytes", "81x15", "79x10 90x4"],
+    ["etcd_server_quota_backend_bytes", "100x15", "100x15"],
+  ],
+  EtcdQuotaFull: [
+    1,
+    ["etcd_mvcc_db_total_size_in_bytes", "50 99", "99 90"],
+    ["etcd_server_quota_backend_bytes", "100 100", "100 100"],
+  ],
   EtcdBackupBehind: [10, ["etcd_backup_lag_seconds", "0+60x10", "5x8 70 130"]],
   EtcdBackupCutOff: [
     20,
@@ -39,6 +52,7 @@ const CASES: Record<string, [minute: number, ...series: Series[]]> = {
     2900,
     ["etcd_backup_last_verification_timestamp_seconds", "0x2900", "0x1449 87000x1450"],
   ],
+  EtcdDatabaseRepaired: [1500, ["etcd_server_repair_timestamp_seconds", "0x99 6000x1400", "0 60x1499"]],
   EtcdPageChecksumsMissing: [70, ["etcd_server_page_checksums", "0x70", "1x70"]],
   EtcdChecksumScanOverdue: [
     4400,
@@ -108,7 +122,7 @@ test("a leader exports every metric of the alerts and the dashboard, and each ha
   const names = `${expressions} ${DASHBOARD.templating.list.map(({ query }) => query)}`.match(metric)!;
   const cluster = await Cluster.startIn(t, 2, {
     program: ours("etcd"),
-    flags: [`--backup-url=${await newLocation()}`],
+    flags: [`--backup-url=${await newLocation()}`, "--auto-repair"],
   });
   const exported = await eventually(async () => {
     const text = await scrape((await cluster.leader(cluster.members[0]!)).clientUrl);

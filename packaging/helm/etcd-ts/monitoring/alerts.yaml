@@ -1,6 +1,37 @@
-# Prometheus rules for the metrics that etcd-ts adds to upstream's. Each cluster must be one job.
+# Prometheus rules for etcd-ts. Each cluster must be one job.
 # To select some clusters, replace the selector that every metric has. The chart does so.
 groups:
+  - name: etcd-ts-cluster
+    rules:
+      - alert: EtcdNoLeader
+        expr: etcd_server_has_leader{job=~".+"} == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has no leader, so it cannot serve writes."
+          description: Check that a majority of the members run, and reach each other.
+      - alert: EtcdFrequentElections
+        expr: max by (job) (increase(etcd_server_leader_changes_seen_total{job=~".+"}[15m])) > 4
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The leader of {{ $labels.job }} keeps changing.
+          description: Run "etcdctl doctor", which tells a slow disk from CPU starvation and a slow network.
+      - alert: EtcdQuotaAlmostFull
+        expr: etcd_mvcc_db_total_size_in_bytes{job=~".+"} / (etcd_server_quota_backend_bytes{job=~".+"} > 0) > 0.8
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota."
+          description: Compact and defragment, or raise --quota-backend-bytes.
+      # The write that would exceed the quota is rejected, so the size can stay below it.
+      - alert: EtcdQuotaFull
+        expr: etcd_mvcc_db_total_size_in_bytes{job=~".+"} / (etcd_server_quota_backend_bytes{job=~".+"} > 0) > 0.95
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has filled its quota, so the cluster rejects writes, or soon will."
+          description: Compact and defragment, or raise --quota-backend-bytes. Then run "etcdctl alarm disarm".
+
   - name: etcd-ts-backup
     rules:
       - alert: EtcdBackupBehind
@@ -64,6 +95,12 @@ groups:
 
   - name: etcd-ts-member
     rules:
+      - alert: EtcdDatabaseRepaired
+        expr: time() - (etcd_server_repair_timestamp_seconds{job=~".+"} > 0) < 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has replaced its damaged database."
+          description: Check its disk, and then delete member/db.damaged.N. This alert ends after a day.
       - alert: EtcdPageChecksumsMissing
         expr: etcd_server_page_checksums{job=~".+"} == 0
         for: 1h

@@ -30,17 +30,25 @@ export async function repairIfDamaged(context: LoadContext): Promise<string | un
     for (; !step.done; step = search.next()) await nextTurn();
     if (step.value === undefined) return undefined;
     log.error(HERE, "found a damaged database", { error: step.value });
-    const marker = `${directory.member}/auto-repair`;
-    const repairedAtMs = statSync(marker, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+    const repairedAtMs = lastRepairMs(context);
     if (Math.abs(Date.now() - repairedAtMs) < REPAIR_INTERVAL_MS)
       return `${step.value}. It was already repaired at ${new Date(repairedAtMs).toISOString()}, so check the disk`;
     const outcome = await replaceDatabase(repair, context);
     if (typeof outcome === "string") return `${step.value}. It was not repaired: ${outcome}`;
-    writeFileSync(marker, `${step.value}\n`, { mode: 0o600 });
+    writeFileSync(markerOf(context), `${step.value}\n`, { mode: 0o600 });
     return undefined;
   } finally {
     repair.close();
   }
+}
+
+/** When `--auto-repair` last replaced this member's database, as Unix time. It is 0 if it never has. */
+export function lastRepairMs(context: LoadContext): number {
+  return statSync(markerOf(context), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+}
+
+function markerOf({ config }: LoadContext): string {
+  return `${dataDirectory(config.dataDir, config.walDir).member}/auto-repair`;
 }
 
 function replaceDatabase(repair: Repair, context: LoadContext) {
