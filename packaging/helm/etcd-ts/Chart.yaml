@@ -1,5 +1,5 @@
 apiVersion: v2
 name: etcd-ts
-description: An etcd-ts cluster of a fixed size
+description: An etcd-ts cluster
 version: 0.1.0
 kubeVersion: ">=1.25.0-0"

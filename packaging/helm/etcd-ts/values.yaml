@@ -4,10 +4,9 @@
 image: ""
 imagePullSecrets: [] # [{ name: SECRET }]
 
-# 1, 3, 5 or 7. It cannot change after the installation.
+# 1, 3, 5 or 7. To raise this or storage.size later, follow the guide.
 size: 3
 
-# Kubernetes does not let these change either.
 storage:
   size: 8Gi # at least twice --quota-backend-bytes, plus 1Gi for the WAL
   # className: ssd
@@ -24,9 +23,25 @@ tolerations: []
 priorityClassName: ""
 # An existing account, for example one with a cloud role for the backup.
 serviceAccountName: ""
+podLabels: {}
+podAnnotations: {}
 
-# Flags of etcd that the chart does not set, such as --auto-compaction-retention=1h.
+# For the members and the backup's jobs, as in a pod's env, volumes and volumeMounts.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+# Flags of etcd that the chart does not set, such as --auto-defrag.
 extraArgs: []
+
+# Older history is discarded. 0 turns this off, for clients that compact, such as Kubernetes.
+compactionRetention: 1h
+
+# Only members reach the peer port. The lists are those of a NetworkPolicy's "from".
+networkPolicy:
+  enabled: true
+  clients: [{ podSelector: {} }] # this namespace
+  metrics: [{ namespaceSelector: {} }] # all namespaces
 
 # Replace a damaged database where that provably loses nothing.
 autoRepair: false

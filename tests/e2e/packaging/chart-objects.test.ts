@@ -1,4 +1,4 @@
-/** Checks the chart's values, and installs it on a real API server, which has no controllers. */
+/** Checks the chart's values, and installs it on a real API server, whose pods never run. */
 import assert from "node:assert/strict";
 import { generateKeyPairSync } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -6,7 +6,21 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { eventually, freePort, Member, mustRun, ours, ROOT, ServerProcess, scratch } from "@etcd-ts/harness";
 import { parse } from "yaml";
-import { API_SERVER, CHART, HELM, helm, KUBECTL, ofKind, podOf, render, without } from "./chart.ts";
+import {
+  API_SERVER,
+  CHART,
+  CONTROLLERS,
+  fromGuide,
+  GUIDE,
+  HELM,
+  helm,
+  KUBECTL,
+  type Manifest,
+  ofKind,
+  podOf,
+  render,
+  without,
+} from "./chart.ts";
 
 const skip = without(HELM);
 const TLS = { client: { secret: "server" }, peer: { secret: "peer" } };
@@ -19,6 +33,16 @@ const EVERYTHING = {
   tolerations: [{ key: "dedicated", operator: "Exists" }],
   priorityClassName: "system-cluster-critical",
   serviceAccountName: "uploader",
+  podLabels: { team: "platform" },
+  podAnnotations: { "sidecar.istio.io/inject": "never" },
+  extraEnv: [{ name: "AWS_CA_BUNDLE", value: "/etc/roots/ca.crt" }],
+  extraVolumes: [{ name: "roots", configMap: { name: "company-roots" } }],
+  extraVolumeMounts: [{ name: "roots", mountPath: "/etc/company-roots" }],
+  compactionRetention: "45m",
+  networkPolicy: {
+    clients: [{ podSelector: { matchLabels: { app: "gateway" } } }],
+    metrics: [{ ipBlock: { cidr: "10.1.0.0/16" } }],
+  },
   extraArgs: ["--quota-backend-bytes=8589934592"],
   tls: {
     client: { secret: "tls-server", issuerRef: { name: "client-ca" } },
@@ -52,7 +76,7 @@ test("every value reaches an object", { skip }, async () => {
   const file = (name: string) => readFileSync(join(CHART, "monitoring", name), "utf8");
   const rules = parse(file("alerts.yaml").replaceAll('job=~".+"', `job="${job}"`));
   assert.deepEqual(ofKind(objects, "PrometheusRule").spec, rules);
-  assert.equal(ofKind(objects, "ConfigMap").data["etcd-ts.json"], file("dashboard.json"));
+  assert.equal(ofKind(objects, "ConfigMap", "etcd-dashboard").data["etcd-ts.json"], file("dashboard.json"));
 });
 
 test("the switches that are on by default can be turned off", { skip }, async () => {
@@ -65,11 +89,48 @@ test("the switches that are on by default can be turned off", { skip }, async ()
     ["--trusted-ca-file=/etc/etcd/client/ca.crt", "--client-cert-auth"],
   );
   assert.ok(!(await flagsOf({})).includes("--auto-repair"), "nothing repairs by default");
+  assert.ok((await flagsOf({})).includes("--auto-compaction-retention=1h"));
+  assert.ok((await flagsOf({ compactionRetention: 0 })).includes("--auto-compaction-retention=0"));
+  assert.equal(ofKind(await render({ networkPolicy: { enabled: false } }), "NetworkPolicy"), undefined);
+});
+
+test("with empty lists, the NetworkPolicy admits only the chart's pods, and only members as peers", {
+  skip,
+}, async () => {
+  const objects = await render({ ...EVERYTHING, networkPolicy: { clients: [], metrics: [] } });
+  const labelsOf = (kind: string, name: string) => podOf(ofKind(objects, kind, name)).metadata.labels;
+  const portsFor = (labels: Record<string, string>) =>
+    ofKind(objects, "NetworkPolicy")
+      .spec.ingress.filter(
+        ({ from }: Manifest) =>
+          from.length === 0 ||
+          from.some(({ podSelector }: Manifest) =>
+            Object.entries(podSelector.matchLabels).every(([name, value]) => labels[name] === value),
+          ),
+      )
+      .map(({ ports }: Manifest) => ports[0].port);
+  const member = labelsOf("StatefulSet", "etcd");
+  assert.deepEqual(portsFor(member), [2379, 2380, 2381]);
+  for (const job of ["etcd-setup", "etcd-rollout"])
+    assert.deepEqual(portsFor(labelsOf("Job", job)), [2379, 2381]);
+  assert.deepEqual(portsFor({ ...member, "app.kubernetes.io/instance": "other" }), []);
+});
+
+test("the notes warn of open access and of a missing or unencrypted backup", { skip }, async () => {
+  const warningsOf = async (values: object) =>
+    (await helm(["install", "etcd", CHART, "--dry-run=client"], values)).match(/(?<=^Warning: )[^,\n]+/gm);
+  const tls = { ...TLS, client: { ...TLS.client, requireCertificate: false } };
+  assert.deepEqual(await warningsOf({}), ["without tls", "there is no backup."]);
+  assert.deepEqual(await warningsOf({ tls, backup: { url, authenticationSecret: "mac" } }), [
+    "without requireCertificate or auth",
+    "without backup.recipients",
+  ]);
+  assert.equal(await warningsOf({ ...EVERYTHING, tls }), null);
+  assert.equal(await warningsOf({ ...EVERYTHING, auth: {} }), null);
 });
 
 test("the values in the guide are accepted", { skip }, async () => {
-  const guide = readFileSync(join(ROOT, "docs/guides/kubernetes.md"), "utf8");
-  await render(parse(/^# values\.yaml\n([^`]+)/m.exec(guide)![1]!));
+  await render(parse(/^# values\.yaml\n([^`]+)/m.exec(GUIDE)![1]!));
 });
 
 test("unknown, contradictory and unsafe values are rejected", { skip }, async () => {
@@ -93,12 +154,18 @@ test("unknown, contradictory and unsafe values are rejected", { skip }, async ()
     [{ extraArgs: ["--force-new-cluster"] }, /cannot have --force-new-cluster/],
     [{ extraArgs: ["--initial-cluster-state=new"] }, /cannot have --initial-cluster-state/],
     [{ extraArgs: ["--backup-interval=1s"] }, /backup is not set/],
+    [
+      { extraEnv: [{ name: "ETCD_INITIAL_CLUSTER_STATE", value: "new" }] },
+      /cannot have --initial-cluster-state/,
+    ],
+    [{ podLabels: { "app.kubernetes.io/component": "other" } }, /podLabels cannot have/],
+    [{ compactionRetention: "1 hour" }, /\/compactionRetention/],
   ];
   for (const [values, error] of rejected) await assert.rejects(render(values), error);
 });
 
-test("an API server accepts the chart as restricted, and its members cannot change", {
-  skip: without(HELM, API_SERVER),
+test("an API server accepts the chart as restricted, and it grows only as in the guide", {
+  skip: without(HELM, API_SERVER, CONTROLLERS),
 }, async (t) => {
   const env = await startApiServer(t);
   const kubectl = (command: string, input?: object) =>
@@ -135,37 +202,92 @@ test("an API server accepts the chart as restricted, and its members cannot chan
 
   const deploy = (values: object, ...flags: string[]) =>
     helm(["upgrade", "--install", "etcd", CHART, ...flags], { ...EVERYTHING, ...values }, env);
-  const marker = () => kubectl("get configmap etcd-bootstrapped --ignore-not-found -o name");
-  async function completeHooks(): Promise<void> {
-    for (const job of ["etcd-backup-init", "etcd-setup"]) {
-      await eventually(() => kubectl(`get job ${job}`));
-      assert.equal(await marker(), "");
-      const now = new Date().toISOString();
-      const conditions = ["SuccessCriteriaMet", "Complete"].map((type) => ({ type, status: "True" }));
-      const status = { startTime: now, completionTime: now, succeeded: 1, conditions };
-      await kubectl(`patch job ${job} --subresource=status --type=merge -p ${JSON.stringify({ status })}`);
-    }
+  const get = (what: string, path: string) => kubectl(`get ${what} --ignore-not-found -o jsonpath=${path}`);
+  const patchStatus = (what: string, status: object) =>
+    kubectl(`patch ${what} --subresource=status --type=merge -p ${JSON.stringify({ status })}`);
+  const marker = () => get("configmap etcd-bootstrapped", "{.metadata.uid}");
+  async function complete(job: string, check?: () => Promise<void>): Promise<void> {
+    await eventually(() => kubectl(`get job ${job}`), { intervalMs: 300 });
+    await check?.();
+    const now = new Date().toISOString();
+    const conditions = ["SuccessCriteriaMet", "Complete"].map((type) => ({ type, status: "True" }));
+    await patchStatus(`job ${job}`, { startTime: now, completionTime: now, succeeded: 1, conditions });
   }
-  await Promise.all([deploy({}), completeHooks()]);
-  assert.notEqual(await marker(), "");
+  /** Completes the hooks after an installation or an upgrade, and checks what the last one waits for. */
+  async function completeHooks(markerBefore: string, updated: string): Promise<void> {
+    await complete("etcd-setup", async () => assert.equal(await marker(), markerBefore));
+    await complete("etcd-rollout", async () => {
+      const selector = Object.entries(JSON.parse(await get("service etcd-rollout", "{.spec.selector}")));
+      const labels = selector.map((pair) => pair.join("=")).join();
+      assert.equal(await get(`pods -l ${labels}`, "{..metadata.name}"), updated);
+    });
+  }
+  const podIds = (count: number) =>
+    eventually(
+      async () => {
+        const ids = (await get("pods", "{.items[*].metadata.uid}")).split(" ");
+        return ids.length === count && ids;
+      },
+      { intervalMs: 300 },
+    );
 
-  await deploy({ image: "etcd-ts:next" }, "--no-hooks");
-  await assert.rejects(deploy({ size: 5 }), /cannot change/);
-  await assert.rejects(deploy({ tls: {}, auth: {} }), /cannot change/);
-  // Tools that apply the output of `helm template` skip that check.
-  const larger = ofKind(await render({ ...EVERYTHING, size: 5 }), "StatefulSet");
-  await assert.rejects(kubectl("replace -f -", larger), /updates to statefulset spec .* are forbidden/);
+  // An installation whose hooks did not finish has pods that may still bootstrap.
+  const flags = `--kubeconfig=${env.KUBECONFIG} --secure-port=0 --leader-elect=false
+    --controllers=statefulset,garbagecollector,pvc-protection`;
+  const controllers = new ServerProcess(CONTROLLERS, flags.split(/\s+/));
+  t.after(() => controllers.stop("SIGKILL"));
+  await deploy({}, "--no-hooks");
+  const original = await podIds(3);
+  await assert.rejects(deploy({ size: 5 }), /before the installation is complete/);
+  await Promise.all([deploy({}), completeHooks("", "etcd-0")]);
+  const markerId = await marker();
+  assert.notEqual(markerId, "");
+
+  for (const values of [{ size: 1 }, { size: 7 }, { tls: {}, auth: {} }])
+    await assert.rejects(deploy(values), /cannot change/);
+  const grown = { size: 5, storage: { ...EVERYTHING.storage, size: "32Gi" } };
+  for (const values of [{ size: 5 }, { storage: grown.storage }])
+    await assert.rejects(deploy(values), /follow "Grow"/);
+
+  await kubectl(fromGuide("--cascade=orphan"));
+  await deploy({ size: 5 }, "--no-hooks");
+  await podIds(5);
+  // A rollback skips the chart's checks, and would stop two voters.
+  await assert.rejects(
+    mustRun(HELM, ["rollback", "etcd", "--namespace=ns"], { env }),
+    /updates to statefulset spec .* are forbidden/,
+  );
+
+  const provisioned = { provisioner: "none", allowVolumeExpansion: true, metadata: { name: "ssd" } };
+  await kubectl("create -f -", { apiVersion: "storage.k8s.io/v1", kind: "StorageClass", ...provisioned });
+  for (const i of [0, 1, 2, 3, 4]) await patchStatus(`pvc data-etcd-${i}`, { phase: "Bound" });
+  await kubectl(
+    fromGuide("patch pvc")
+      .replaceAll("'", "")
+      .replace(/\S+\{0\.\.2\}/, "data-etcd-0 data-etcd-1 data-etcd-2"),
+  );
+  await kubectl(fromGuide("--cascade=orphan"));
+  await deploy(grown, "--no-hooks");
+  // The claim of a replaced member has the new size too.
+  await kubectl("delete pvc/data-etcd-3 pod/etcd-3 --wait=false");
+  await eventually(
+    async () => assert.equal(await get("pvc", "{..requests.storage}"), "32Gi 32Gi 32Gi 32Gi 20Gi"),
+    { intervalMs: 300 },
+  );
+  assert.deepEqual((await podIds(5)).slice(0, 3), original, "growth restarts no member");
+
+  // No pod becomes ready here, so the rolling update never reaches the first one.
+  await Promise.all([deploy({ ...grown, image: "etcd-ts:next" }), completeHooks(markerId, "")]);
+  assert.equal(await marker(), markerId);
 
   await mustRun(HELM, ["uninstall", "etcd", "--namespace=ns"], { env });
-  await assert.rejects(deploy({ size: 5 }), /cannot change/);
-
-  // An installation whose hooks did not finish leaves only its volumes.
-  const [{ metadata, spec }] = ofKind(await render(EVERYTHING), "StatefulSet").spec.volumeClaimTemplates;
-  const volume = { metadata: { ...metadata, name: "data-etcd-2" }, spec };
-  await kubectl("create -f -", { apiVersion: "v1", kind: "PersistentVolumeClaim", ...volume });
-  await kubectl("delete configmap etcd-bootstrapped");
-  for (const size of [1, 7]) await assert.rejects(deploy({ size }, "--no-hooks"), /cannot change/);
-  await deploy({}, "--no-hooks");
+  await assert.rejects(deploy({}), /cannot change/);
+  await Promise.all([
+    deploy(grown),
+    complete("etcd-backup-init")
+      .then(() => complete("etcd-setup"))
+      .then(() => complete("etcd-rollout")),
+  ]);
 });
 
 /** Returns the environment for its clients. */

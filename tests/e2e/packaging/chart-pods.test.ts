@@ -1,11 +1,12 @@
 /**
  * Runs the chart's containers without a kubelet. Each is PID 1, has its pod's user, variables and
- * volumes, finds no program but ours, and listens on its own loopback address in place of 0.0.0.0.
+ * volumes, and listens on its own loopback address in place of 0.0.0.0. Apart from our programs, it
+ * finds only sleep, timeout and a substitute for wget.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { LONG_TIMEOUTS, ROOT, runInSandbox, withoutSandbox } from "@etcd-ts/harness";
-import { HELM, type Manifest, ofKind, podOf, render, without } from "./chart.ts";
+import { fromGuide, HELM, type Manifest, ofKind, podOf, render, without } from "./chart.ts";
 
 const skip = withoutSandbox() || without(HELM);
 const quote = (word: string) => `'${word.replaceAll("'", "'\\''")}'`;
@@ -19,8 +20,11 @@ const SHELL = `mkdir /var/lib/{image,objects,etcd,backup,scratch}
   mount --bind ${ROOT} /var/lib/image
   ln -sf /var/lib/image/bin/etcd{,ctl,utl} /usr/local/bin
   cd /var/lib/objects; mkdir bin; cp ${process.execPath} bin/node
-  for i in 0 1 2; do echo 127.0.2.$((i + 1)) etcd-$i.etcd.ns.svc; done >> /etc/hosts
-  echo 127.0.2.1 etcd-client.ns.svc >> /etc/hosts
+  ln -s $(command -v sleep timeout) bin
+  printf '#!/bin/sh\\nfor url; do :; done; exec %s -sfm 5 -o /dev/null "$url"' $(command -v curl) > bin/wget
+  chmod a+rx bin/wget
+  for i in {0..4}; do echo 127.0.2.$((i + 1)) etcd-$i.etcd.ns.svc; done >> /etc/hosts
+  echo 127.0.2.1 etcd-{client,rollout}.ns.svc >> /etc/hosts
   trap 'echo "failed: $BASH_COMMAND"; tail -n 8 *.log | cut -c-400' ERR; set -E
   retry() {
     local deadline=$((SECONDS + 120))
@@ -30,12 +34,13 @@ const SHELL = `mkdir /var/lib/{image,objects,etcd,backup,scratch}
   stop() { for i; do kill $(pgrep -P \${pids[i]}); done; for i; do wait \${pids[i]}; done; }
   ready() { for i; do retry readiness $i; done; }
   fails() { if wait \${pids[$1]}; then false; fi; grep -q "$2" $1.log; }
-  ctl() { (exec_0 etcdctl ${LONG_TIMEOUTS.join(" ")} --endpoints=etcd-\${pod:-0}.etcd.ns.svc:2379 "$@"); }`;
+  in_pod() { (exec_0 "$@"); }
+  ctl() { in_pod etcdctl ${LONG_TIMEOUTS.join(" ")} --endpoints=etcd-\${pod:-0}.etcd.ns.svc:2379 "$@"; }`;
 
 /** A command that replaces the shell with the pod's container, or runs `command` in its place. */
 function container(workload: Manifest, index: number, command?: string): string {
   const { containers, volumes, securityContext } = podOf(workload).spec;
-  const [{ env, envFrom = [], volumeMounts = [], command: own }] = containers;
+  const [{ env = [], envFrom = [], volumeMounts = [], command: own }] = containers;
   const name = `${workload.metadata.name}-${index}`;
   const expand = (text: string) =>
     quote(text.replaceAll("$(POD)", name).replace("0.0.0.0", `127.0.2.${index + 1}`));
@@ -68,15 +73,30 @@ function functionsOf(objects: readonly Manifest[]): string {
     const { containerPort } = etcd.ports.find(({ name }: Manifest) => name === port);
     return `${kind}() { curl -sfm 5 -o /dev/null "http://127.0.2.$(($1 + 1)):${containerPort}${path}"; }`;
   });
-  const jobs = objects.filter(({ kind }) => kind === "Job");
-  const marker = ofKind(objects, "ConfigMap");
-  const assignments = Object.entries(marker.data).map((pair) => pair.join("="));
-  return `${[0, 1, 2].map((i) => `member_${i}() { ${container(members, i)}; }`).join("\n")}
+  const jobs = objects
+    .filter(({ kind }) => kind === "Job")
+    .map((job) => `${job.metadata.name.split("-").at(-1)}() ( ${container(job, 0)} )`);
+  const create = (name: string) => {
+    const assignments = Object.entries(ofKind(objects, "ConfigMap", name).data).map((pair) => pair.join("="));
+    return `echo ${assignments.join(" ")} > ${name}`;
+  };
+  const pods = Array.from(
+    { length: members.spec.replicas },
+    (_, i) => `member_${i}() { ${container(members, i)}; }`,
+  );
+  return `${[...pods, ...jobs, ...probes].join("\n")}
     exec_0() { ${container(members, 0, '/usr/local/bin/"$@"')}; }
-    ${jobs.map((job) => `${job.metadata.name.endsWith("init") ? "init" : "job"}() ( ${container(job, 0)} )`).join("\n")}
-    hooks() { retry job; echo ${assignments.join(" ")} > ${marker.metadata.name}; }
+    hooks() { retry setup; ${create("etcd-bootstrapped")}; rollout; }
     ${verify ? `verify() ( ${container(verify, 0)} )` : ""}
-    ${probes.join("\n")}`;
+    ${create("etcd-members")}`;
+}
+
+/** The guide's `kubectl exec` command that contains `text`. */
+function guide(text: string): string {
+  const command = fromGuide(text).replace("exec etcd-0 -- ", "").replace("URL", "/var/lib/backup/etcd");
+  // The default endpoint, 127.0.0.1, is the member only where each pod has its own network.
+  const endpoint = `--endpoints=etcd-0.etcd.ns.svc:2379 ${LONG_TIMEOUTS.join(" ")}`;
+  return `in_pod ${command.replace(/^etcdctl/, `$& ${endpoint}`)}`;
 }
 
 async function run(script: string): Promise<void> {
@@ -95,10 +115,19 @@ test("without a backup, a pod that has lost its volume starts only as a new memb
     start 2; wait_for "failed to get cluster response" 2.log
     start 0 1; fails 2 "has already been bootstrapped"; ready 0 1
 
-    ctl member replace etcd-2 --dead --stable-time=1s > replace.log &
+    # The hook of an upgrade waits for this pod.
+    rollout > rollout.log & rollout=$!; wait_for "waiting for etcd-2" rollout.log
+
+    ${guide("member replace")} --stable-time=1s > replace.log &
     replace=$!; wait_for ETCD_INITIAL_CLUSTER_STATE replace.log
-    start 2; wait $replace; ready 2
-    [[ $(pod=2 ctl get key --print-value-only) == 1 ]]`);
+    start 2; wait $replace; wait $rollout; ready 2
+    [[ $(pod=2 ctl get key --print-value-only) == 1 ]]
+
+    # After growth, three empty pods are a majority, but form no cluster.
+    stop 0 1 2; rm -r data-etcd-2
+    ${functionsOf(await render({ size: 5 }))}
+    start 2 3 4; for i in 2 3 4; do wait_for "failed to get cluster response" $i.log; done
+    [[ -z $(find data-etcd-{2,3,4} -name '*.wal') ]]`);
 });
 
 test("with TLS, authentication and a backup, only an operator's command restores", { skip }, async () => {
@@ -138,7 +167,7 @@ test("with TLS, authentication and a backup, only an operator's command restores
 
     init
     # An earlier job has left the user behind.
-    start 0 1 2; ready 0 1 2; retry ctl user add root:other; hooks; job
+    start 0 1 2; ready 0 1 2; retry ctl user add root:other; hooks; setup
     if ctl get key; then false; fi
     retry root put key 1
     for i in 0 1 2; do liveness $i; readiness $i; done
@@ -150,19 +179,74 @@ test("with TLS, authentication and a backup, only an operator's command restores
     for each in 2 1 0; do stop $each; start $each; ready $each; done
     stop 1; dd if=/dev/urandom of=data-etcd-1/data/member/snap/db bs=4096 seek=2 count=16 conv=notrunc status=none
     start 1; ready 1; grep -q "repaired the database" 1.log
+    repaired() { curl -sf 127.0.2.$(($1 + 1)):2381/metrics | awk '/^etcd_server_repair_timestamp/ { print ($2 > 0) }'; }
+    [[ $(repaired 0) == 0 && $(repaired 1) == 1 ]]
     grep -q "sending the database for a repair" 0.log 2.log
     retry root put key 2
     revision=$(root get key -w fields | awk '/"Revision"/ { print $3 }')
     verified() { verify > verify.log && grep -q "to $revision of" verify.log; }
     retry verified
 
-    stop 0 1 2; rm -r data-etcd-{0,1,2}; init
+    # The root is read-only, so these need the scratch volume.
+    identity='--identity-file /etc/etcd/identity/key.txt'
+    root del key; root compact $((revision + 1))
+    deleted() { ${guide("backup changes")} $identity > changes.log && grep -q "^ *$((revision + 1)) " changes.log; }
+    retry deleted
+    ${guide("etcdctl undo").replace("REVISION", "$((revision + 1))")} $identity --user='root:a:$b*'; holds 2
+    revision=$((revision + 2)); retry verified
+    stop 1 2; ${guide("backup check")} $identity
+
+    stop 0; rm -r data-etcd-{0,1,2}; init
     start 0 1 2; for i in 0 1 2; do wait_for "waiting for an operator" $i.log; done
-    (exec_0 $(grep -om1 'etcdutl backup restore-cluster [^\\]*' 0.log)); ready 0 1 2
-    grep -q "restored from the backup" 0.log; retry holds 2; job
+    in_pod $(grep -om1 'etcdutl backup restore-cluster [^\\]*' 0.log); ready 0 1 2
+    grep -q "restored from the backup" 0.log; retry holds 2; setup
 
     # The backup lacks this write, because it is read-only from here on.
     chmod -R a-w archive/etcd; retry root put key 3
     stop 0 1 2; start 0 1 2; ready 0 1 2; retry holds 3
     stop 2; rm -r data-etcd-2; start 2; fails 2 "has already been bootstrapped"`);
+});
+
+test("three members grow to five despite an interruption and two lost volumes", { skip }, async () => {
+  const values = {
+    backup: { claim: "archive", authenticationSecret: "mac" },
+    extraArgs: ["--backup-interval=200ms"],
+  };
+  const add = (name: string) => `retry ${guide(`member add ${name}`).replace("https", "http")}`;
+  const withId = (text: string, name: string) => `retry ${guide(text).replace(/ID\w*/, `$(id_of ${name})`)}`;
+  await run(`${functionsOf(await render(values))}
+    id_of() { ctl member list | grep "//$1\\." | cut -d, -f1; }
+    voters() { [[ $(ctl member list | grep -c 'false$') == $1 ]]; }
+    mkdir mac; openssl rand -hex 16 > mac/secret
+    init; start 0 1 2; ready 0 1 2; hooks; retry ctl put key 1
+
+    # The operator forgets the second learner, and upgrades.
+    ${add("etcd-3")}
+    ${functionsOf(await render({ ...values, size: 5 }))}
+    start 3 4; for i in 3 4; do fails $i "member count is unequal"; done
+
+    # The new pods and an old one that has lost its volume are a majority of five, and reach nobody else.
+    stop 0 1 2; rm -r data-etcd-2; start 2 3 4
+    for i in 2 3 4; do wait_for "waiting for an operator" $i.log; done
+    start 0 1; for i in 2 3 4; do fails $i "member count is unequal"; done
+    ready 0 1; voters 3; retry ctl put key 2
+
+    ${guide("member replace")} --stable-time=1s > replace.log &
+    replace=$!; wait_for ETCD_INITIAL_CLUSTER_STATE replace.log
+    ${add("etcd-4")}
+    start 2 3 4; wait $replace; hooks; voters 3
+    if readiness 3; then false; fi
+
+    stop 4; rm -r data-etcd-4; start 4; fails 4 "has already been bootstrapped"
+    ${withId("member promote", "etcd-3")}
+    retry ctl member remove $(id_of etcd-4); ${add("etcd-4")}; start 4
+    ${withId("member promote", "etcd-4")}
+    ready 0 1 2 3 4; voters 5
+    stop 1 2; retry ctl put key 3
+    archived() { ${guide("backup check")} --endpoints 127.0.2.1:2379 --max-age 1ms; }
+    retry archived
+
+    stop 0 3 4; rm -r data-etcd-{0..4}; start {0..4}
+    ${guide("restore-cluster")}; ready {0..4}; voters 5
+    [[ $(pod=4 ctl get key --print-value-only) == 3 ]]`);
 });

@@ -1,5 +1,6 @@
 /** The Helm chart, and the programs that `.ci/run` installs to check it. */
-import { existsSync } from "node:fs";
+import assert from "node:assert/strict";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { mustRun, ROOT, scratch, upstream } from "@etcd-ts/harness";
 import { parseAllDocuments } from "yaml";
@@ -13,6 +14,15 @@ export const HELM = program("helm", "helm");
 export const PROMTOOL = program("prometheus", "promtool");
 export const KUBECTL = program("kubernetes", "kubectl");
 export const API_SERVER = program("kubernetes", "kube-apiserver");
+export const CONTROLLERS = program("kubernetes", "kube-controller-manager");
+export const GUIDE = readFileSync(join(ROOT, "docs/guides/kubernetes.md"), "utf8");
+
+/** The arguments of the guide's first `kubectl` command that contains `text`, without a comment. */
+export function fromGuide(text: string): string {
+  const line = GUIDE.split("\n").find((each) => each.startsWith("kubectl ") && each.includes(text));
+  assert.ok(line !== undefined, `the guide has no command with "${text}"`);
+  return line.replace(/^kubectl | +#.*/g, "").replace("NAMESPACE", "ns");
+}
 
 /** For a test's option `skip`. */
 export function without(...programs: readonly string[]): string | false {
@@ -34,8 +44,10 @@ export async function render(values: object): Promise<Manifest[]> {
   return documents.map((document) => document.toJS()).filter(Boolean);
 }
 
-export function ofKind(objects: readonly Manifest[], kind: string): Manifest {
-  return objects.find((object) => object.kind === kind);
+export function ofKind(objects: readonly Manifest[], kind: string, name?: string): Manifest {
+  return objects.find(
+    (object) => object.kind === kind && object.metadata.name === (name ?? object.metadata.name),
+  );
 }
 
 /** The template of the pods of a StatefulSet, a Job or a CronJob. */

@@ -24,6 +24,31 @@ labels: {{ include "etcd.labels" (list . "cluster") }}
 {{- end }}
 {{- end }}
 
+{{/* The values that the API server does not let a StatefulSet change. */}}
+{{- define "etcd.immutable" }}{{ pick .Values "size" "storage" | toJson }}{{ end }}
+
+{{/* It changes exactly when the members' pods must be replaced. */}}
+{{- define "etcd.checksum" }}
+{{- list (include "etcd.memberPod" . | fromYaml) .Values.podLabels .Values.podAnnotations | toJson | sha256sum | trunc 16 }}
+{{- end }}
+
+{{/* Takes the root context and a component. */}}
+{{- define "etcd.podMetadata" -}}
+{{- $root := first . }}
+{{- $labels := merge (include "etcd.labels" . | fromJson) ($root.Values.podLabels | default dict) }}
+{{- if eq (last .) "member" }}
+{{- $_ := set $labels "etcd-ts/checksum" (include "etcd.checksum" $root) }}
+{{- end }}
+{{- dict "labels" $labels "annotations" ($root.Values.podAnnotations | default dict) | toJson }}
+{{- end }}
+
+{{/* Continues a list with the items of another. */}}
+{{- define "etcd.items" }}
+{{- range . }}
+- {{ toJson . }}
+{{- end }}
+{{- end }}
+
 {{/* What all pods have in common. */}}
 {{- define "etcd.pod" -}}
 automountServiceAccountToken: false
@@ -63,7 +88,10 @@ securityContext:
 
 {{- define "etcd.backupUrl" }}{{ .Values.backup.url | default "/var/lib/backup/etcd" }}{{ end }}
 
-{{- define "etcd.backupMounts" -}}
+{{/* The members and the backup's jobs share these mounts and volumes. */}}
+{{- define "etcd.mounts" -}}
+- { name: scratch, mountPath: /var/lib/scratch }
+{{- include "etcd.items" .Values.extraVolumeMounts }}
 {{- if .Values.backup }}
 - { name: backup-secret, mountPath: /etc/etcd/backup, readOnly: true }
 {{- end }}
@@ -75,7 +103,9 @@ securityContext:
 {{- end }}
 {{- end }}
 
-{{- define "etcd.backupVolumes" -}}
+{{- define "etcd.volumes" -}}
+- { name: scratch, emptyDir: {} }
+{{- include "etcd.items" .Values.extraVolumes }}
 {{- with .Values.backup.authenticationSecret }}
 - { name: backup-secret, secret: { secretName: {{ quote . }} } }
 {{- end }}
@@ -85,6 +115,12 @@ securityContext:
 {{- with .Values.backup.identitySecret }}
 - { name: identity, secret: { secretName: {{ quote . }} } }
 {{- end }}
+{{- end }}
+
+{{/* The root is read-only, so etcdutl replays a backup in the scratch volume. */}}
+{{- define "etcd.env" -}}
+- { name: TMPDIR, value: /var/lib/scratch }
+{{- include "etcd.items" .Values.extraEnv }}
 {{- end }}
 
 {{/* Takes the root context and the words of "etcdutl backup". It is the spec of a pod that runs them. */}}
@@ -102,7 +138,7 @@ containers:
       - {{ quote . }}
       {{- end }}
     env:
-      - { name: TMPDIR, value: /var/lib/etcd }
+      {{- include "etcd.env" $root | nindent 6 }}
     {{- with $root.Values.backup.credentialsSecret }}
     envFrom:
       - secretRef: { name: {{ quote . }} }
@@ -110,9 +146,7 @@ containers:
     # A check opens the same database as a member.
     resources: {{ toJson $root.Values.resources }}
     volumeMounts:
-      - { name: scratch, mountPath: /var/lib/etcd }
-      {{- include "etcd.backupMounts" $root | indent 6 }}
+      {{- include "etcd.mounts" $root | nindent 6 }}
 volumes:
-  - { name: scratch, emptyDir: {} }
-  {{- include "etcd.backupVolumes" $root | indent 2 }}
+  {{- include "etcd.volumes" $root | nindent 2 }}
 {{- end }}

@@ -11,8 +11,7 @@ metadata:
 spec:
   backoffLimit: 1
   template:
-    metadata:
-      labels: {{ include "etcd.labels" (list . "backup") }}
+    metadata: {{ include "etcd.podMetadata" (list . "backup") }}
     spec:
       {{- include "etcd.backupPod" (list . "init") | nindent 6 }}
 {{- end }}
@@ -34,8 +33,7 @@ spec:
     spec:
       backoffLimit: 1
       template:
-        metadata:
-          labels: {{ include "etcd.labels" (list . "backup") }}
+        metadata: {{ include "etcd.podMetadata" (list . "backup") }}
         spec:
           {{- include "etcd.backupPod" $words | nindent 10 }}
 {{- end }}

@@ -9,8 +9,7 @@ metadata:
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 spec:
   template:
-    metadata:
-      labels: {{ include "etcd.labels" (list . "setup") }}
+    metadata: {{ include "etcd.podMetadata" (list . "setup") }}
     spec:
       {{- include "etcd.pod" . | nindent 6 }}
       restartPolicy: Never
@@ -54,10 +53,12 @@ spec:
       volumes:
         - { name: client, secret: { secretName: {{ quote .client.secret }} } }
       {{- end }}
+{{- if not (lookup "v1" "ConfigMap" .Release.Namespace (print .Release.Name "-bootstrapped")) }}
 ---
 # Created after the job. From then on, a pod without data does not bootstrap, even if it reaches no
 # peer: it would forget its votes, and two such pods would form an empty cluster.
-# As a hook, this outlives the release, like the volumes.
+# As a hook, this outlives the release, like the volumes. Helm deletes a hook before it creates it
+# again, so an upgrade must leave this one out.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -66,6 +67,6 @@ metadata:
   annotations:
     helm.sh/hook: post-install,post-upgrade
     helm.sh/hook-weight: "1"
-    etcd-ts/initial-cluster: {{ include "etcd.initialCluster" . | quote }}
 data:
   ETCD_INITIAL_CLUSTER_STATE: existing
+{{- end }}
