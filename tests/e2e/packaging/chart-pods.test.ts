@@ -237,6 +237,9 @@ test("three members grow to five despite an interruption and two lost volumes", 
     start 2 3 4; wait $replace; hooks; voters 3
     if readiness 3; then false; fi
 
+    # The probes can pass before a member has published its attributes, by which peers know that it has run.
+    published() { [[ $(ctl member list) != *unstarted* ]]; }
+    retry published
     stop 4; rm -r data-etcd-4; start 4; fails 4 "has already been bootstrapped"
     ${withId("member promote", "etcd-3")}
     retry ctl member remove $(id_of etcd-4); ${add("etcd-4")}; start 4
