@@ -13,7 +13,8 @@ import { throughNativeGate } from "./real-native-gate.ts";
 const LOCK_SHARED = 1;
 const LOCK_EXCLUSIVE = 2;
 const LOCK_NO_WAIT = 4;
-/** Linux's `F_OFD_SETLK` and `F_WRLCK`. */
+/** Linux's `F_OFD_GETLK`, `F_OFD_SETLK` and `F_WRLCK`. */
+const GET_OPEN_FILE_LOCK = 36;
 const SET_OPEN_FILE_LOCK = 37;
 const WRITE_LOCK = 1;
 /** Size of `struct flock` on 64-bit systems. All zero except the type means the whole file. */
@@ -91,13 +92,37 @@ export function tryFlock(descriptor: number, kind: "exclusive" | "shared"): bool
 
 /**
  * Takes an open-file-description lock on the whole file. Returns false if another open file has it.
- * Only Linux has these locks; elsewhere this is `flock(2)`, as in upstream etcd.
+ * Only Linux has these locks, since 3.15. Elsewhere this is `flock(2)`, as in upstream etcd.
  */
 export function tryOpenFileLock(descriptor: number): boolean {
   if (process.platform !== "linux") return tryFlock(descriptor, "exclusive");
+  try {
+    return hasLocked("fcntl", calls().fcntl(descriptor, SET_OPEN_FILE_LOCK, "void *", wholeFileLock()));
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "EINVAL" || !kernelLacksOpenFileLocks()) throw error;
+    return tryFlock(descriptor, "exclusive");
+  }
+}
+
+/**
+ * The two kinds of lock do not exclude each other, so all processes must choose the same. A file
+ * system can reject a lock too; on a socket, only a kernel that does not know the command does.
+ */
+function kernelLacksOpenFileLocks(): boolean {
+  const { socket, fcntl, errno, close } = calls();
+  const descriptor = mustSucceed("socket", socket(UNIX_SOCKETS, DATAGRAMS | CLOSE_ON_EXEC, 0));
+  try {
+    const result = fcntl(descriptor, GET_OPEN_FILE_LOCK, "void *", wholeFileLock());
+    return result === -1 && getSystemErrorName(-errno()) === "EINVAL";
+  } finally {
+    close(descriptor);
+  }
+}
+
+function wholeFileLock(): Uint8Array {
   const lock = Buffer.alloc(FILE_LOCK_BYTES);
   new Int16Array(lock.buffer, lock.byteOffset, 1)[0] = WRITE_LOCK;
-  return hasLocked("fcntl", calls().fcntl(descriptor, SET_OPEN_FILE_LOCK, "void *", lock));
+  return lock;
 }
 
 /** Makes the kernel begin to read these bytes into its cache. Does nothing on other systems. */
