@@ -5,11 +5,11 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { Member, ours } from "@etcd-ts/harness";
+import { Member, ours, ROOT } from "@etcd-ts/harness";
 
 /**
  * Systemd's end of the socket. It prints the sender of the first datagram, which the kernel
@@ -87,4 +87,14 @@ test("as PID 1 of a container, a member exits with 0 on SIGTERM", { skip: mayUns
     await member.dispose();
     rmSync(dir, { recursive: true });
   }
+});
+
+test("the unit has no setting that systemd 219 rejects or misreads", () => {
+  const unit = readFileSync(join(ROOT, "packaging/etcd.service"), "utf8");
+  const values = (key: string) => unit.match(new RegExp(`(?<=^${key}=).*`, "gm")) ?? [];
+  for (const command of values("Exec\\w+")) assert.match(command, /^-?\//);
+  // It knows no groups, so an allow list of them would be empty.
+  for (const filter of values("SystemCallFilter")) assert.match(filter, /^~/);
+  // It ignores the second value, which overrides the first in later versions.
+  assert.deepEqual(values("ProtectSystem"), ["full", "strict"]);
 });
