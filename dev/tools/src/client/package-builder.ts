@@ -4,7 +4,7 @@
  * is what lets a browser project use them without `@types/node`.
  */
 import { execFileSync } from "node:child_process";
-import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { ROOT } from "@etcd-ts/harness";
@@ -16,14 +16,8 @@ import {
   resolveSource,
 } from "../build/declarations.ts";
 
-/** They need TypeScript 5's compiler API, so they are installed apart from the workspace. */
-const TOOLS = [
-  "rollup@4.71.1",
-  "rollup-plugin-dts@6.5.1",
-  "typedoc@0.28.20",
-  "typedoc-plugin-markdown@4.14.1",
-  "typescript@5.9.3",
-];
+/** These tools need TypeScript 5's compiler API, so they have a lockfile of their own. */
+const TOOLS_SOURCE_DIR = join(ROOT, "dev/tools/client-tools");
 const INTRODUCTION =
   "[connect](#connect) returns an [Etcd](#etcd). Most of its methods are those of [Store](#store).";
 const TOOLS_DIR = join(ROOT, "dist/client-tools");
@@ -89,18 +83,13 @@ function manifest(): object {
 }
 
 function installTools(): void {
+  const lockfile = readFileSync(join(TOOLS_SOURCE_DIR, "package-lock.json"), "utf8");
   const stamp = join(TOOLS_DIR, "installed");
-  if (existsSync(stamp) && readFileSync(stamp, "utf8") === TOOLS.join()) return;
-  mkdirSync(TOOLS_DIR, { recursive: true });
-  execFileSync("npm", [
-    "install",
-    `--prefix=${TOOLS_DIR}`,
-    "--prefer-offline",
-    "--ignore-scripts",
-    "--no-audit",
-    ...TOOLS,
-  ]);
-  writeFileSync(stamp, TOOLS.join());
+  if (existsSync(stamp) && readFileSync(stamp, "utf8") === lockfile) return;
+  rmSync(TOOLS_DIR, { recursive: true, force: true });
+  cpSync(TOOLS_SOURCE_DIR, TOOLS_DIR, { recursive: true });
+  execFileSync("npm", ["ci", `--prefix=${TOOLS_DIR}`, "--prefer-offline", "--ignore-scripts", "--no-audit"]);
+  writeFileSync(stamp, lockfile);
 }
 
 async function bundleDeclarations(input: string): Promise<string> {
