@@ -39,20 +39,11 @@ exports.run = (program, variant) => {
   // This thread's heap has its size. While the flag is set, it would override the limits of other
   // threads, and make V8 reject Node's precompiled modules.
   if (name === "etcd") require("node:v8").setFlagsFromString("--max-semi-space-size=0");
-  const cache = {
-    path: join(DIST, "compile-cache", `${variant ?? name}-${process.version}-${process.arch}`),
-    owner: fs.statSync(path).uid,
-    source,
-  };
+  const cache = cacheOf(variant ?? name, path, source);
   // Cached code has no counters for its branches.
   const isCaching = !process.env.NODE_V8_COVERAGE;
   const cached = isCaching ? readCache(cache) : undefined;
-  const text = `(function (module, require, __filename, __dirname) {${source.toString("latin1")}})`;
-  const script = new vm.Script(text, {
-    filename: path,
-    cachedData: cached?.code,
-    importModuleDynamically: vm.constants?.USE_MAIN_CONTEXT_DEFAULT_LOADER,
-  });
+  const script = compile(path, source, cached?.code);
   const bundle = { exports: {} };
   script.runInThisContext()(bundle, createRequire(path), path, dirname(path));
   const runs = cached === undefined || script.cachedDataRejected ? 0 : cached.runs;
@@ -60,6 +51,35 @@ exports.run = (program, variant) => {
     saveOnce(() => writeCache(cache, script, runs + 1), bundle.exports.compileCache);
   return bundle.exports;
 };
+
+/**
+ * Writes a final cache with all functions of a program. What a run compiles depends on its timing,
+ * whereas this is the same each time if Node has a fixed `--random-seed`.
+ */
+exports.precompile = (name) => {
+  const { setFlagsFromString } = require("node:v8");
+  const path = join(DIST, "bin", `${name}.js`);
+  const source = fs.readFileSync(path);
+  setFlagsFromString("--no-lazy");
+  const script = compile(path, source);
+  // V8 records its flags in the cache, and rejects it under others.
+  setFlagsFromString("--lazy");
+  writeCache(cacheOf(name, path, source), script, RUNS_MAX);
+};
+
+function compile(path, source, cachedData) {
+  const text = `(function (module, require, __filename, __dirname) {${source.toString("latin1")}})`;
+  return new vm.Script(text, {
+    filename: path,
+    cachedData,
+    importModuleDynamically: vm.constants?.USE_MAIN_CONTEXT_DEFAULT_LOADER,
+  });
+}
+
+function cacheOf(name, bundlePath, source) {
+  const path = join(DIST, "compile-cache", `${name}-${process.version}-${process.arch}`);
+  return { path, owner: fs.statSync(bundlePath).uid, source };
+}
 
 /**
  * The kernel discards the signals that PID 1 does not handle. With these handlers, a signal that

@@ -61,7 +61,12 @@ export async function assembleArchive(node: string, directory: string): Promise<
   copy(join(ROOT, "packaging/archive-readme.md"), join(directory, "README.md"));
   writeLicenses(join(directory, "licenses"), files);
   write(join(directory, "sbom.cdx.json"), `${JSON.stringify(sbomOf(runtime, files), undefined, 2)}\n`);
-  await fillCompileCache(directory);
+  const caches = precompile(node, runtime);
+  const compiled = caches.map((path) => readFileSync(path));
+  await runPrograms(directory);
+  // A program replaces a cache that V8 rejects, and its own differs from build to build.
+  for (const [i, path] of caches.entries())
+    assert.ok(readFileSync(path).equals(compiled[i]!), `V8 has rejected ${path}`);
   execFileSync("chmod", ["-R", "u+w,go=u-w", directory]);
 }
 
@@ -124,22 +129,24 @@ npm.txt has the licenses of the libraries in ${RUNTIME}/dist.\n`;
   write(join(directory, "SOURCES.txt"), [introduction, ...entries].join("\n"));
 }
 
-/** An installation is usually not writable for its user. A restart needs more code than a start. */
-async function fillCompileCache(directory: string): Promise<void> {
+/** An installation is usually not writable for its user. Returns the paths of the caches. */
+function precompile(node: string, runtime: string): string[] {
+  for (const program of PROGRAMS) {
+    const code = `require("./bin/load.cjs").precompile("${program}")`;
+    execFileSync(node, ["--random-seed=1", "-e", code], { cwd: runtime, env: {} });
+  }
+  const directory = join(runtime, "dist/compile-cache");
+  return readdirSync(directory).map((name) => join(directory, name));
+}
+
+async function runPrograms(directory: string): Promise<void> {
   const snapshot = join(scratch(), "snapshot.db");
   const member = await Member.create({ program: join(directory, "etcd") });
-  const etcdctl = (...words: string[]) =>
-    mustRun(join(directory, "etcdctl"), [...LONG_TIMEOUTS, `--endpoints=${member.clientUrl}`, ...words]);
   try {
-    for (const words of [
-      ["put", "key", "value"],
-      ["snapshot", "save", snapshot],
-    ]) {
-      await member.start();
-      await etcdctl(...words);
-      await etcdctl("get", "key");
-      await member.stop();
-    }
+    await member.start();
+    const flags = [...LONG_TIMEOUTS, `--endpoints=${member.clientUrl}`];
+    await mustRun(join(directory, "etcdctl"), [...flags, "snapshot", "save", snapshot]);
+    await member.stop();
   } finally {
     await member.dispose();
   }

@@ -5,7 +5,7 @@
  *     --node PATH    also builds the self-contained archive for this architecture, with that Node
  */
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -103,8 +103,21 @@ async function packArchive(node: string): Promise<void> {
   const target = join(staged, ARCHIVE_NAME);
   // When root unpacks it, the files must not belong to whoever has the builder's user ID.
   const flags = ["--owner=0", "--group=0", "--numeric-owner", "--sort=name"];
-  execFileSync("tar", [...flags, "-czf", `${target}.tar.gz`, "-C", work, ARCHIVE_NAME]);
+  const reproducible = [`--mtime=@${commitTime()}`, "--format=gnu", "--use-compress-program=gzip -n"];
+  execFileSync("tar", [...flags, ...reproducible, "-cf", `${target}.tar.gz`, "-C", work, ARCHIVE_NAME]);
   cpSync(join(work, ARCHIVE_NAME, "sbom.cdx.json"), `${target}.cdx.json`);
+}
+
+/**
+ * In seconds since 1970. A constant would make rsync skip a new release's files of the same size.
+ */
+function commitTime(): string {
+  const { status, stdout } = spawnSync("git", ["log", "-1", "--no-show-signature", "--format=%ct"], {
+    cwd: ROOT,
+  });
+  if (status === 0) return `${stdout}`.trim();
+  log("warning: the time of the commit is unknown, so the archive is not reproducible");
+  return `${Math.floor(Date.now() / 1000)}`;
 }
 
 /** Uses every program and library once. */
