@@ -1,7 +1,8 @@
 # In a checkout: docker build -f packaging/Dockerfile -t etcd-ts .
 # See docs/guides/install.md.
 
-FROM node:26-bookworm-slim AS build
+# The release workflow builds in this image too, so it fixes the archive's Node and C library.
+FROM node:26.11.1-bookworm@sha256:f1233c415b41ffcf237c717b3dea92e9d4ea006e0e4c71edcb790605d74f5404 AS build
 WORKDIR /src
 COPY . .
 RUN scripts/run dev/tools/src/release/assemble.ts "$(command -v node)" /usr/local/lib/etcd-ts
@@ -10,7 +11,7 @@ RUN scripts/run dev/tools/src/release/assemble.ts "$(command -v node)" /usr/loca
 FROM scratch AS archive
 COPY --from=build /usr/local/lib/etcd-ts /
 
-FROM busybox:1.37-musl
+FROM busybox:1.37.0-musl@sha256:5cec3fc171c87218698e85a52af7087de727372aae264a787b8112901a5b0092
 COPY --from=archive / /usr/local/lib/etcd-ts
 # Upstream's examples mount a volume at /etcd-data. A new volume inherits the directory's owner.
 RUN mkdir -p /usr/local/bin /var/lib/etcd /etcd-data \
