@@ -6,7 +6,17 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { preparePackage, ROOT, upstream, withoutSandbox, withoutUpstream } from "@etcd-ts/harness";
+import {
+  mustRun,
+  NEWEST_LTS_NODE,
+  preparePackage,
+  ROOT,
+  scratch,
+  upstream,
+  withoutFiles,
+  withoutSandbox,
+  withoutUpstream,
+} from "@etcd-ts/harness";
 import { followGuide, stepsOf } from "./guide-runner.ts";
 
 const GUIDES = readdirSync(join(ROOT, "docs/guides")).filter((name) => !name.endsWith(".zh.md"));
@@ -24,11 +34,20 @@ for (const path of PAGES.filter(isSelected)) {
   const missing =
     skip ||
     (path.endsWith("kubernetes.md") && withoutKubernetes) ||
-    (page.includes("$UPSTREAM") && withoutUpstream("etcd", "etcdctl", "etcdutl"));
+    (page.includes("$UPSTREAM") && withoutUpstream("etcd", "etcdctl", "etcdutl")) ||
+    (page.includes("$ARCHIVE") && withoutFiles(NEWEST_LTS_NODE));
   test(`${path} works as written`, { skip: missing }, async () => {
     if (stepsOf(page).some(({ script }) => script.includes("npm pack"))) preparePackage();
-    await followGuide(page);
+    await followGuide(page.includes("$ARCHIVE") ? page.replace("$ARCHIVE", await assembleArchive()) : page);
   });
+}
+
+/** This needs the database of packages, which the sandbox hides. */
+async function assembleArchive(): Promise<string> {
+  const directory = join(scratch(), "archive");
+  const script = join(ROOT, "dev/tools/src/release/assemble.ts");
+  await mustRun(join(ROOT, "scripts/run"), ["--no-build", script, NEWEST_LTS_NODE, directory]);
+  return directory;
 }
 
 /** Forwards the peer port of each member to port 2381, with 100 ms of delay in each direction. */
