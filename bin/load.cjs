@@ -61,16 +61,17 @@ exports.precompile = (name) => {
   const path = join(DIST, "bin", `${name}.js`);
   const source = fs.readFileSync(path);
   setFlagsFromString("--no-lazy");
-  const script = compile(path, source);
+  // The cache would contain the path of the build. A run replaces this name with its own.
+  const script = compile(name, source);
   // V8 records its flags in the cache, and rejects it under others.
   setFlagsFromString("--lazy");
   writeCache(cacheOf(name, path, source), script, RUNS_MAX);
 };
 
-function compile(path, source, cachedData) {
+function compile(filename, source, cachedData) {
   const text = `(function (module, require, __filename, __dirname) {${source.toString("latin1")}})`;
   return new vm.Script(text, {
-    filename: path,
+    filename,
     cachedData,
     importModuleDynamically: vm.constants?.USE_MAIN_CONTEXT_DEFAULT_LOADER,
   });

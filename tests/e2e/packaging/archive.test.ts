@@ -84,14 +84,14 @@ describe("the self-contained archive", { skip: withoutFiles(NEWEST_LTS_NODE) }, 
   const archive = join(scratch(), "archive");
   const read = (path: string) => readFileSync(join(archive, path), "utf8");
   const runtime = () => readdirSync(archive).find((name) => name.startsWith("etcd-runtime"))!;
-  before(() =>
+  const assemble = (directory: string) =>
     mustRun(join(ROOT, "scripts/run"), [
       "--no-build",
       join(ROOT, "dev/tools/src/release/assemble.ts"),
       NEWEST_LTS_NODE,
-      archive,
-    ]),
-  );
+      directory,
+    ]);
+  before(() => assemble(archive));
 
   const skip = withoutSandbox() || withoutFiles(OLD_SYSTEM, STATIC_SHELL);
   for (const [system, prepareRoot] of Object.entries({ "an empty root": "", "glibc 2.17": OLD_ROOT }))
@@ -142,6 +142,12 @@ describe("the self-contained archive", { skip: withoutFiles(NEWEST_LTS_NODE) }, 
   test("each program comes with its compiled code", () => {
     const caches = readdirSync(join(archive, runtime(), "dist/compile-cache"));
     assert.deepEqual(caches.map((name) => name.split("-")[0]).sort(), ["etcd", "etcdctl", "etcdutl"]);
+  });
+
+  test("another build in another directory has the same files", async () => {
+    const other = join(scratch(), "other");
+    await assemble(other);
+    await mustRun("diff", ["--recursive", "--brief", archive, other]);
   });
 
   test("each file of the runtime is in the SBOM, and has a license and a source", () => {
