@@ -136,5 +136,8 @@ test("a member that returns with its data from before a restore gets a snapshot"
   const leader = await cluster.leader(first);
   await putMany(leader, "missed", MISSED_ENTRIES, 100);
   await mustCatchUp(stale, leader);
-  assert.match(first.log + second.log, /lagging follower needs a snapshot.*before this leader first saw it/);
+  assert.match(
+    first.log + second.log,
+    /lagging follower needs a snapshot.*has not seen it get its last entry/,
+  );
 });

@@ -2,7 +2,7 @@
  * A run in which a follower returns after a long absence, again and again. Meanwhile leaders have
  * had entries overwritten, and old segments may be damaged or removed. Leaders change and messages
  * are lost while it catches up. Besides the usual checks, a follower may be sent a snapshot only if
- * something has happened to a WAL, and no member's log in memory may grow.
+ * something has happened to a WAL or the leader has changed since its return, and no member's log in memory may grow.
  */
 
 import { errorStack, type Random, SeededRandom } from "@etcd-ts/base";
@@ -49,6 +49,8 @@ class CatchUpsRun {
   private readonly faults = new Set<string>();
   /** Whether a WAL may lack entries. Every snapshot leaves a gap in its receiver's. */
   private mayNeedSnapshot = false;
+  /** The term in which the follower that is catching up has returned. */
+  private returnTerm = Number.POSITIVE_INFINITY;
   private writes = 0;
 
   constructor(
@@ -102,6 +104,7 @@ class CatchUpsRun {
     const { cluster } = script;
     const { leader } = script;
     if (random.below(2) === 0) cluster.network.conditions = drawNetworkConditions(random);
+    this.returnTerm = leader.simulated.member!.raft.term;
     follower.boot();
     const sourceOf = () => cluster.leader?.simulated.member?.catchUps.sourceOf(follower.id);
     script.until(() => sourceOf() !== undefined || follower.simulated.member!.isPublished, 1);
@@ -131,6 +134,7 @@ class CatchUpsRun {
     this.letMembersMeet();
     this.write(2);
     script.untilEqual();
+    this.returnTerm = Number.POSITIVE_INFINITY;
   }
 
   /** A member serves only logs that have grown since it first saw the others. */
@@ -214,6 +218,8 @@ class CatchUpsRun {
     };
     member.onSnapshotWanted = (message) => {
       this.counts.add("snapshots");
+      // A new leader has not seen the follower get what its predecessor has sent.
+      if (member.raft.term > this.returnTerm && reason.includes("has not seen")) this.mayNeedSnapshot = true;
       if (!this.mayNeedSnapshot)
         this.faults.add(`a snapshot was sent although all WALs are whole: ${reason}`);
       onSnapshotWanted.call(member, message);

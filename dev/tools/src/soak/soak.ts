@@ -11,7 +11,7 @@ import { randomInt } from "node:crypto";
 import { copyFileSync, readdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { etcdctl, eventually, type Member, mustRun, ours, until, upstream } from "@etcd-ts/harness";
+import { etcdctl, eventually, type Member, mustRun, ours, scrape, until, upstream } from "@etcd-ts/harness";
 import { Channel } from "../bench/large-cluster/channel.ts";
 import { KubernetesLoad, LOST_WRITE } from "../bench/large-cluster/kubernetes-load.ts";
 import { anonymousMbOf, describeExit, fileBytesOf, type Members } from "../bench/large-cluster/members.ts";
@@ -98,7 +98,8 @@ class Soak {
     this.defragments = false;
     await this.measure("without defragmentations", revisions);
     await this.drain();
-    assert.deepEqual([...load.tally.errors], [], "a call failed without a fault");
+    this.mustHaveNoErrors();
+    this.checkWrites("by overload");
     await this.backUp();
     this.count("revisions", this.revisions);
     this.count("connections that ran out of stream IDs", load.exhaustedConnections);
@@ -117,7 +118,7 @@ class Soak {
     );
     while (this.revisions < end) {
       await this.step();
-      assert.deepEqual([...this.load.tally.errors], [], "a call failed without a fault");
+      this.mustHaveNoErrors();
       this.mustRunAll();
       for (const { samples, sample } of series) samples.push(sample());
     }
@@ -154,7 +155,6 @@ class Soak {
 
   private async killAndRestart(member: Member, interrupted?: Promise<void>) {
     const { all } = this.members;
-    const catchUpsBefore = all.map(catchUpsOf);
     await member.stop("SIGKILL");
     this.count("kills");
     if (all.length > 1) await sleep(randomInt(ABSENCE_MS_MAX));
@@ -162,8 +162,12 @@ class Soak {
     await interrupted;
     await until(() => this.load.isConnected);
     await this.compareHashes();
-    if (all.some((other, i) => other !== member && catchUpsOf(other) > catchUpsBefore[i]!))
-      this.count("kills after which the leader sent its WAL");
+    if (all.length === 1) return;
+    // The sample appears with the first snapshot after the member's start.
+    const hasSnapshot = /^etcd_network_snapshot_receive_success\{.* [1-9]/m.test(
+      await scrape(member.clientUrl),
+    );
+    this.count(`returns ${hasSnapshot ? "with" : "without"} a snapshot`);
   }
 
   /** A compaction that overtook a watch would cancel it, which is no fault of the server. */
@@ -264,6 +268,12 @@ class Soak {
     this.load.tally = new Tally();
   }
 
+  /** At full speed, a member that applies more slowly than the others rejects writes. */
+  private mustHaveNoErrors() {
+    const errors = [...this.load.tally.errors].filter(([error]) => !error.endsWith("too many requests"));
+    assert.deepEqual(errors, [], "a call failed without a fault");
+  }
+
   private mustRunAll() {
     for (const member of this.members.all) if (!member.isRunning) throw new Error(describeExit(member));
   }
@@ -276,10 +286,6 @@ class Soak {
   private count(what: string, times = 1) {
     this.totals.set(what, (this.totals.get(what) ?? 0) + times);
   }
-}
-
-function catchUpsOf({ log }: Member) {
-  return log.split("sending entries from the WAL").length - 1;
 }
 
 async function call({ clientUrl }: Member, method: string, request: object = {}) {

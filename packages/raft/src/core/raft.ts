@@ -1102,15 +1102,16 @@ export class Raft {
   /** Serves a follower whose next entry is compacted. Returns false if nothing was sent. */
   private maybeSendCompacted(progress: Progress): boolean {
     const { compactedEntries, messageBytesMax } = this.config;
-    if (compactedEntries === undefined) return this.maybeSendSnapshot(progress);
+    if (compactedEntries === undefined || progress.next > this.log.lastIndex() + 1)
+      return this.maybeSendSnapshot(progress);
     if (!progress.recentActive) return false;
-    const previous = progress.next - 1;
     // Nothing is known of this follower's log. It responds to a probe at index 0 with its commit
     // index, up to which all logs match.
-    const isFirstProbe = previous === 0 && progress.state === "StateProbe";
+    const isFirstProbe = progress.match === 0 && progress.state === "StateProbe";
+    if (isFirstProbe) progress.next = 1;
     const found = isFirstProbe
       ? { term: 0, entries: NO_ENTRIES }
-      : compactedEntries.after(progress.id, previous, messageBytesMax);
+      : compactedEntries.after(progress.id, progress.next - 1, messageBytesMax);
     if (found === "reading") return false;
     if (found === "unavailable") return this.maybeSendSnapshot(progress);
     const isWindowFull = () =>

@@ -9,8 +9,14 @@ const GIGABYTE = 2 ** 30;
 
 /** The leader has first seen the follower at index 50, and has committed 10,000 entries. */
 function leaderOf(quotaBytes = 8 * GIGABYTE, isSeen = true) {
-  const raft = { committedIndex: 50, compacted: { index: 5000, term: 2 }, progressOf: () => ({ match: 0 }) };
+  const raft = {
+    committedIndex: 50,
+    lastIndex: 50,
+    compacted: { index: 5000, term: 2 },
+    progressOf: () => ({ match: 0 }),
+  };
   const backend = { size: GIGABYTE };
+  const link = { isUp: isSeen };
   const context = {
     id: 1n,
     nowMs: 0,
@@ -18,7 +24,7 @@ function leaderOf(quotaBytes = 8 * GIGABYTE, isSeen = true) {
     effects: { catchUpReads: [] },
     memberLogger: new MemberLogger(SILENT_LOGGER, 1n, 1n),
     membership: { list: () => [{ id: FOLLOWER }] },
-    reachable: { has: () => isSeen },
+    reachable: { has: () => link.isUp },
     backend,
     raft,
   };
@@ -26,7 +32,7 @@ function leaderOf(quotaBytes = 8 * GIGABYTE, isSeen = true) {
   catchUps.onTick();
   raft.committedIndex = 10_000;
   const isServed = (index: number) => catchUps.after(FOLLOWER, index, Infinity) === "reading";
-  return { catchUps, raft, backend, isServed };
+  return { catchUps, context, link, raft, backend, isServed };
 }
 
 test("the WAL serves no log that ends before the leader first saw its member", () => {
@@ -35,7 +41,28 @@ test("the WAL serves no log that ends before the leader first saw its member", (
   assert.equal(leaderOf(8 * GIGABYTE, false).isServed(4000), false);
 });
 
-test("the WAL serves such a member once it has installed a snapshot", () => {
+test("the WAL serves no log that ends between two contacts with its member", () => {
+  const servedAt = (index: number) => {
+    const { catchUps, link, raft, isServed } = leaderOf();
+    for (const committedIndex of [60, 1000, 2000]) {
+      [link.isUp, raft.committedIndex, raft.lastIndex] = [!link.isUp, committedIndex, committedIndex + 5];
+      catchUps.onTick();
+    }
+    return isServed(index);
+  };
+  assert.deepEqual([65, 66, 999, 1000, 2005, 2006].map(servedAt), [true, false, false, true, true, false]);
+});
+
+test("a snapshot exempts its receiver from the quota only until that has been away for 30 seconds", () => {
+  const { catchUps, context, link, isServed } = leaderOf(GIGABYTE);
+  catchUps.onSnapshot(FOLLOWER, 900);
+  catchUps.onSnapshotArrived(FOLLOWER);
+  [link.isUp, context.nowMs, context.raft.lastIndex] = [false, 30_001, 10_000];
+  catchUps.onTick();
+  assert.equal(isServed(900), false);
+});
+
+test("the WAL serves an unseen member once it has installed a snapshot", () => {
   const { catchUps, isServed } = leaderOf(8 * GIGABYTE, false);
   catchUps.onSnapshot(FOLLOWER, 900);
   assert.equal(isServed(901), false);

@@ -22,6 +22,7 @@ import {
 } from "@etcd-ts/storage";
 import type { MemberLogger } from "../log/member-logger.ts";
 import type { MemberRecord } from "../membership/member-record.ts";
+import { Contacts } from "./contacts.ts";
 import type { ReachableMembers } from "./reachable-members.ts";
 
 /**
@@ -49,6 +50,7 @@ export interface CatchUpContext {
   readonly reachable: ReachableMembers;
   readonly raft: {
     readonly committedIndex: number;
+    readonly lastIndex: number;
     readonly compacted: WalPosition;
     progressOf(member: bigint): Readonly<Progress> | undefined;
     resumeAppends(member: bigint): void;
@@ -65,6 +67,13 @@ interface CatchUp {
   page: Page;
   loggedAtMs: number;
   usedAtMs: number;
+}
+
+interface SentSnapshot {
+  readonly index: number;
+  hasArrived: boolean;
+  /** When its receiver could last be reached. */
+  reachedAtMs: number;
 }
 
 /** A member that this one could not reach. `index` was committed when that was noticed. */
@@ -90,6 +99,10 @@ const USUAL_WAL_BYTES = DEFAULT_WAL_OPTIONS.segmentsMax * DEFAULT_WAL_OPTIONS.se
 const LAG_BYTES_MIN = 2 * DEFAULT_WAL_OPTIONS.segmentSizeBytes;
 /** Applying a small entry takes about as long as sending this much of a snapshot. */
 const ENTRY_COST_BYTES = 1024;
+/** Entries that cost less take under a second, so a snapshot would gain little. */
+const COST_BYTES_MIN = 32 * 2 ** 20;
+/** As long as upstream keeps the entries after a snapshot. */
+const SNAPSHOT_ABSENCE_MS_MAX = 30_000;
 
 export class CatchUps implements CompactedEntries {
   /** This is far less than the queue of a peer's stream, beyond which messages are dropped. */
@@ -99,9 +112,8 @@ export class CatchUps implements CompactedEntries {
   /** For each follower, the index after which the WAL has failed to serve it. */
   private readonly unavailable = new Map<bigint, number>();
   /** The last snapshot of each follower that has not caught up since. */
-  private readonly snapshots = new Map<bigint, { readonly index: number; hasArrived: boolean }>();
-  /** For each member, the commit index at which this process could first reach it. */
-  private readonly firstSeen = new Map<bigint, number>();
+  private readonly snapshots = new Map<bigint, SentSnapshot>();
+  private readonly contacts = new Contacts();
   /** The largest size of the database in this process, and the commit index when it last shrank. */
   private readonly sizes = { last: 0, peak: 0, shrunkAtIndex: 0 };
   private absences: Absence[] = [];
@@ -142,20 +154,14 @@ export class CatchUps implements CompactedEntries {
     return "reading";
   }
 
-  /**
-   * A restore keeps the IDs and numbers the log anew, so a member with its former data can have the
-   * same index and term as the leader, and other entries. A log therefore counts as this cluster's
-   * only if it has grown since this process first saw its member.
-   */
   private reasonForSnapshot(follower: bigint, index: number): string | undefined {
     const { raft, backend } = this.context;
     const snapshot = this.snapshots.get(follower);
     if (snapshot?.hasArrived && index >= snapshot.index) return undefined;
-    if (index < (this.firstSeen.get(follower) ?? Number.POSITIVE_INFINITY))
-      return "its log ends before this leader first saw it";
+    if (!this.contacts.covers(follower, index)) return "this leader has not seen it get its last entry";
     if (this.quotaShareBytes(index) < LAG_BYTES_MIN) return "the quota is almost used up";
     const applyCostBytes = (raft.committedIndex - index) * ENTRY_COST_BYTES;
-    return applyCostBytes > Math.max(backend.size, LAG_BYTES_MIN) ? "a snapshot is quicker" : undefined;
+    return applyCostBytes > Math.max(backend.size, COST_BYTES_MIN) ? "a snapshot is quicker" : undefined;
   }
 
   onRead(follower: bigint, result: CatchUpResult): void {
@@ -187,6 +193,7 @@ export class CatchUps implements CompactedEntries {
     };
     this.catchUps.set(follower, catchUp);
     catchUp.page = page;
+    this.contacts.extend(follower, page.index, page.end.index);
     if (nowMs - catchUp.loggedAtMs < LOG_INTERVAL_MS) return;
     catchUp.loggedAtMs = nowMs;
     memberLogger.catchingUp(follower, page.index, raft.committedIndex - page.index);
@@ -200,7 +207,8 @@ export class CatchUps implements CompactedEntries {
   onSnapshot(follower: bigint, index: number): boolean {
     const isRepeated = this.snapshots.get(follower)?.hasArrived ?? false;
     // A transfer that fails must not hide the earlier one.
-    if (!isRepeated) this.snapshots.set(follower, { index, hasArrived: false });
+    if (!isRepeated)
+      this.snapshots.set(follower, { index, hasArrived: false, reachedAtMs: this.context.nowMs });
     this.catchUps.delete(follower);
     return this.mode === "retain" && !isRepeated;
   }
@@ -234,15 +242,19 @@ export class CatchUps implements CompactedEntries {
   }
 
   private observe(): void {
-    const { isPublished, reachable, raft, backend } = this.context;
-    const { sizes, firstSeen } = this;
+    const { isPublished, reachable, raft, backend, nowMs } = this.context;
+    const { sizes } = this;
+    for (const [follower, snapshot] of this.snapshots) {
+      if (reachable.has(follower)) snapshot.reachedAtMs = nowMs;
+      else if (nowMs - snapshot.reachedAtMs > SNAPSHOT_ABSENCE_MS_MAX) this.snapshots.delete(follower);
+    }
     if (backend.size < sizes.last) sizes.shrunkAtIndex = raft.committedIndex;
     sizes.last = backend.size;
     sizes.peak = Math.max(sizes.peak, backend.size);
     // Until then, the commit index may be an old one.
     if (!isPublished) return;
     for (const member of this.others)
-      if (!firstSeen.has(member) && reachable.has(member)) firstSeen.set(member, raft.committedIndex);
+      this.contacts.observe(member, reachable.has(member), raft.committedIndex, raft.lastIndex);
   }
 
   // ---- keeping the WAL --------------------------------------------------------------------------

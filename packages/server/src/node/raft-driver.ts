@@ -201,6 +201,10 @@ export class RaftDriver {
     return this.node.raft.log.committed;
   }
 
+  get lastIndex(): number {
+    return this.node.raft.log.lastIndex();
+  }
+
   /** The entry before the first one in memory. */
   get compacted(): WalPosition {
     const index = this.storage.firstIndex() - 1;
