@@ -33,7 +33,7 @@ async function withAbsentFollower(
   const cluster = await Cluster.of(programs.map((program) => ({ program, flags: [...common, ...flags] })));
   t.after(() => cluster.dispose());
   await cluster.start();
-  const [leader, other, follower] = cluster.members as [Member, Member, Member];
+  const [leader, , follower] = cluster.members as [Member, Member, Member];
   const id = (await etcdctl(leader, "endpoint", "status")).split(", ")[1]!;
   await etcdctl(await cluster.leader(leader), "move-leader", id);
   // The missed entries must be clearly smaller than the database.
@@ -41,7 +41,7 @@ async function withAbsentFollower(
   await etcdctl(follower, "put", "before", "it");
   await follower.stop("SIGKILL");
   await putMany(leader, "missed", MISSED_ENTRIES, valueBytes);
-  return { leader, other, follower };
+  return { leader, follower };
 }
 
 async function putMany(member: Member, prefix: string, count: number, valueBytes: number) {
@@ -85,14 +85,30 @@ for (const [kind, program, skip] of [
   });
 }
 
-test("all members keep the WAL for an absent one, so that a new leader serves it too", async (t) => {
-  const { leader, other, follower } = await withAbsentFollower(t, LARGE_VALUE_BYTES);
+test("the leader keeps the WAL for an absent member, until it restarts", async (t) => {
+  const { leader, follower } = await withAbsentFollower(t, LARGE_VALUE_BYTES);
+  await mustCatchUp(follower, leader);
+  assert.deepEqual(snapshotLinesOf(leader), []);
   assert.ok(segmentsOf(leader).length > 5);
   await leader.stop();
-  await mustCatchUp(follower, other);
-  assert.deepEqual(snapshotLinesOf(other), []);
   await leader.start();
   await until(() => segmentsOf(leader).length === 5);
+});
+
+test("a leader that was killed catches up from its successor's WAL", async (t) => {
+  const cluster = await Cluster.create(3, { program: ours("etcd") });
+  t.after(() => cluster.dispose());
+  await cluster.start();
+  const killed = await cluster.leader(cluster.members[0]!);
+  await putMany(killed, "old", BATCH, 100);
+  await killed.stop("SIGKILL");
+  const survivor = cluster.members.find((member) => member !== killed)!;
+  await etcdctl(survivor, "put", "after", "the election");
+  await putMany(survivor, "missed", MISSED_ENTRIES, 100);
+  const leader = await cluster.leader(survivor);
+  await mustCatchUp(killed, leader);
+  await leader.logged("follower has caught up from the WAL");
+  assert.deepEqual(snapshotLinesOf(leader), []);
 });
 
 test("an explicit --max-wals is obeyed, and the absent member gets a snapshot", async (t) => {
@@ -136,8 +152,5 @@ test("a member that returns with its data from before a restore gets a snapshot"
   const leader = await cluster.leader(first);
   await putMany(leader, "missed", MISSED_ENTRIES, 100);
   await mustCatchUp(stale, leader);
-  assert.match(
-    first.log + second.log,
-    /lagging follower needs a snapshot.*has not seen it get its last entry/,
-  );
+  assert.match(first.log + second.log, /lagging follower needs a snapshot.*has not exchanged entries/);
 });

@@ -2,7 +2,7 @@
  * A run in which a follower returns after a long absence, again and again. Meanwhile leaders have
  * had entries overwritten, and old segments may be damaged or removed. Leaders change and messages
  * are lost while it catches up. Besides the usual checks, a follower may be sent a snapshot only if
- * something has happened to a WAL or the leader has changed since its return, and no member's log in memory may grow.
+ * something has happened to a WAL or its leader is a new one, and no member's log in memory may grow.
  */
 
 import { errorStack, type Random, SeededRandom } from "@etcd-ts/base";
@@ -49,8 +49,8 @@ class CatchUpsRun {
   private readonly faults = new Set<string>();
   /** Whether a WAL may lack entries. Every snapshot leaves a gap in its receiver's. */
   private mayNeedSnapshot = false;
-  /** The term in which the follower that is catching up has returned. */
-  private returnTerm = Number.POSITIVE_INFINITY;
+  /** The absent member and the leader that it has left, which must serve it. */
+  private replicating: { leader: bigint; absent: bigint } | undefined;
   private writes = 0;
 
   constructor(
@@ -75,11 +75,12 @@ class CatchUpsRun {
   run(): readonly string[] {
     const { script, random } = this;
     const { cluster } = script;
-    this.letMembersMeet();
+    this.script.pass(TICKS_MS);
     // A database smaller than the missed entries would be sent instead of them.
     this.write(BURSTS_MAX / 2);
     for (let round = 0; round < ROUNDS; round++) {
       const absent = this.oneOf(cluster.members);
+      this.replicating = { leader: script.leader.id, absent: absent.id };
       if (absent === script.leader) this.leaveStaleEntries(absent);
       absent.kill();
       cluster.network.heal();
@@ -104,7 +105,6 @@ class CatchUpsRun {
     const { cluster } = script;
     const { leader } = script;
     if (random.below(2) === 0) cluster.network.conditions = drawNetworkConditions(random);
-    this.returnTerm = leader.simulated.member!.raft.term;
     follower.boot();
     const sourceOf = () => cluster.leader?.simulated.member?.catchUps.sourceOf(follower.id);
     script.until(() => sourceOf() !== undefined || follower.simulated.member!.isPublished, 1);
@@ -131,17 +131,8 @@ class CatchUpsRun {
     script.pass(random.below(500));
     cluster.network.heal();
     cluster.network.conditions = CALM;
-    this.letMembersMeet();
     this.write(2);
     script.untilEqual();
-    this.returnTerm = Number.POSITIVE_INFINITY;
-  }
-
-  /** A member serves only logs that have grown since it first saw the others. */
-  private letMembersMeet(): void {
-    const { script } = this;
-    script.until(() => script.cluster.members.every(({ simulated }) => simulated.member!.isPublished));
-    script.pass(TICKS_MS);
   }
 
   /** Cuts the leader off with entries that its successor overwrites. */
@@ -218,8 +209,9 @@ class CatchUpsRun {
     };
     member.onSnapshotWanted = (message) => {
       this.counts.add("snapshots");
-      // A new leader has not seen the follower get what its predecessor has sent.
-      if (member.raft.term > this.returnTerm && reason.includes("has not seen")) this.mayNeedSnapshot = true;
+      const { leader, absent } = this.replicating!;
+      const isKnown = message.to === leader || (member.id === leader && message.to === absent);
+      if (!isKnown && reason.includes("has not exchanged")) this.mayNeedSnapshot = true;
       if (!this.mayNeedSnapshot)
         this.faults.add(`a snapshot was sent although all WALs are whole: ${reason}`);
       onSnapshotWanted.call(member, message);

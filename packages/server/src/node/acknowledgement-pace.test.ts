@@ -55,5 +55,8 @@ test("a follower delays no acknowledgement between a snapshot and the end of its
   assert.equal(afterAppends(1000, pace).maybeHold(acknowledgement(5)), false);
   pace.onAppend(appendOf(6, 5), 5, 5);
   for (let index = 7; index < 12; index++) pace.onAppend(appendOf(index, 1000), index - 1, index);
-  assert.equal(pace.maybeHold(acknowledgement(11)), true);
+  assert.equal(pace.maybeHold(acknowledgement(11)), false);
+  pace.onApplied(5);
+  for (let index = 12; index < 17; index++) pace.onAppend(appendOf(index, 1000), index - 1, index);
+  assert.equal(pace.maybeHold(acknowledgement(16)), true);
 });

@@ -17,10 +17,11 @@ export class AcknowledgementPace {
   private backlog: { readonly index: number; readonly bytes: number }[] = [];
   private backlogBytes = 0;
   /**
-   * Whether this member has not caught up since it got a snapshot. An upstream leader keeps the
-   * entries after one only briefly, and would send the next snapshot to a member that delays them.
+   * After a snapshot, nothing is delayed until this index is applied; it is Infinity until the log is
+   * current. An upstream leader keeps the entries after a snapshot only briefly, and would send the
+   * next one to a member that delays them.
    */
-  private followsSnapshot = false;
+  private exemptUntilIndex = 0;
   /** The last delayed acknowledgement, which covers the earlier ones. */
   private held: Message | undefined;
 
@@ -30,8 +31,8 @@ export class AcknowledgementPace {
   onAppend({ entries, commit }: Message, committedBefore: number, committed: number): void {
     const index = entries.at(-1)?.index ?? 0;
     const isCurrent = index > commit && committed >= commit;
-    if (isCurrent) this.followsSnapshot = false;
-    if (this.followsSnapshot || index <= committedBefore || index > committed) return;
+    if (isCurrent && this.exemptUntilIndex === Number.POSITIVE_INFINITY) this.exemptUntilIndex = commit;
+    if (this.exemptUntilIndex > 0 || index <= committedBefore || index > committed) return;
     let bytes = 0;
     for (const { data } of entries) bytes += ENTRY_OVERHEAD_BYTES + (data?.length ?? 0);
     this.backlog.push({ index, bytes });
@@ -39,7 +40,7 @@ export class AcknowledgementPace {
   }
 
   onSnapshot(): void {
-    this.followsSnapshot = true;
+    this.exemptUntilIndex = Number.POSITIVE_INFINITY;
     this.backlog = [];
     this.backlogBytes = 0;
     this.held = undefined;
@@ -56,6 +57,7 @@ export class AcknowledgementPace {
 
   /** Returns the delayed acknowledgement when the backlog has room again. */
   onApplied(index: number): Message | undefined {
+    if (index >= this.exemptUntilIndex) this.exemptUntilIndex = 0;
     while (this.backlog.length > 0 && this.backlog[0]!.index <= index)
       this.backlogBytes -= this.backlog.shift()!.bytes;
     if (this.backlogBytes > this.backlogBytesMax) return undefined;

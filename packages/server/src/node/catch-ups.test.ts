@@ -7,11 +7,11 @@ import { type CatchUpContext, CatchUps } from "./catch-ups.ts";
 const FOLLOWER = 2n;
 const GIGABYTE = 2 ** 30;
 
-/** The leader has first seen the follower at index 50, and has committed 10,000 entries. */
+/** The leader has committed 10,000 entries. */
 function leaderOf(quotaBytes = 8 * GIGABYTE, isSeen = true) {
   const raft = {
     committedIndex: 50,
-    lastIndex: 50,
+    sharesHistoryWith: () => isSeen,
     compacted: { index: 5000, term: 2 },
     progressOf: () => ({ match: 0 }),
   };
@@ -20,7 +20,6 @@ function leaderOf(quotaBytes = 8 * GIGABYTE, isSeen = true) {
   const context = {
     id: 1n,
     nowMs: 0,
-    isPublished: true,
     effects: { catchUpReads: [] },
     memberLogger: new MemberLogger(SILENT_LOGGER, 1n, 1n),
     membership: { list: () => [{ id: FOLLOWER }] },
@@ -35,29 +34,23 @@ function leaderOf(quotaBytes = 8 * GIGABYTE, isSeen = true) {
   return { catchUps, context, link, raft, backend, isServed };
 }
 
-test("the WAL serves no log that ends before the leader first saw its member", () => {
-  assert.equal(leaderOf().isServed(49), false);
-  assert.equal(leaderOf().isServed(50), true);
-  assert.equal(leaderOf(8 * GIGABYTE, false).isServed(4000), false);
+test("the WAL serves only a member that shares the leader's history", () => {
+  assert.equal(leaderOf().isServed(100), true);
+  assert.equal(leaderOf(8 * GIGABYTE, false).isServed(100), false);
 });
 
-test("the WAL serves no log that ends between two contacts with its member", () => {
-  const servedAt = (index: number) => {
-    const { catchUps, link, raft, isServed } = leaderOf();
-    for (const committedIndex of [60, 1000, 2000]) {
-      [link.isUp, raft.committedIndex, raft.lastIndex] = [!link.isUp, committedIndex, committedIndex + 5];
-      catchUps.onTick();
-    }
-    return isServed(index);
-  };
-  assert.deepEqual([65, 66, 999, 1000, 2005, 2006].map(servedAt), [true, false, false, true, true, false]);
+test("a follower gets a snapshot if a read takes more than 30 seconds", () => {
+  const { context, isServed } = leaderOf();
+  assert.equal(isServed(100), true);
+  context.nowMs = 30_001;
+  assert.equal(isServed(100), false);
 });
 
 test("a snapshot exempts its receiver from the quota only until that has been away for 30 seconds", () => {
   const { catchUps, context, link, isServed } = leaderOf(GIGABYTE);
   catchUps.onSnapshot(FOLLOWER, 900);
   catchUps.onSnapshotArrived(FOLLOWER);
-  [link.isUp, context.nowMs, context.raft.lastIndex] = [false, 30_001, 10_000];
+  [link.isUp, context.nowMs] = [false, 30_001];
   catchUps.onTick();
   assert.equal(isServed(900), false);
 });

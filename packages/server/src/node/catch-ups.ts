@@ -22,7 +22,6 @@ import {
 } from "@etcd-ts/storage";
 import type { MemberLogger } from "../log/member-logger.ts";
 import type { MemberRecord } from "../membership/member-record.ts";
-import { Contacts } from "./contacts.ts";
 import type { ReachableMembers } from "./reachable-members.ts";
 
 /**
@@ -40,7 +39,6 @@ export interface CatchUpCommand extends CatchUpRead {
 export interface CatchUpContext {
   readonly id: bigint;
   readonly nowMs: number;
-  readonly isPublished: boolean;
   readonly appendBytesMax: number;
   readonly effects: { readonly catchUpReads: CatchUpCommand[] };
   readonly memberLogger: MemberLogger;
@@ -50,9 +48,9 @@ export interface CatchUpContext {
   readonly reachable: ReachableMembers;
   readonly raft: {
     readonly committedIndex: number;
-    readonly lastIndex: number;
     readonly compacted: WalPosition;
     progressOf(member: bigint): Readonly<Progress> | undefined;
+    sharesHistoryWith(member: bigint): boolean;
     resumeAppends(member: bigint): void;
   };
 }
@@ -86,6 +84,7 @@ interface Absence {
 }
 
 const APPENDS_PER_PAGE = 4;
+const READ_MS_MAX = 30_000;
 const LOG_INTERVAL_MS = 10_000;
 /** A catch-up ends if its follower has not responded for this long. */
 const SILENCE_MS_MAX = 10_000;
@@ -108,12 +107,11 @@ export class CatchUps implements CompactedEntries {
   /** This is far less than the queue of a peer's stream, beyond which messages are dropped. */
   readonly inflightMessagesMax = 16;
   private readonly catchUps = new Map<bigint, CatchUp>();
-  private readonly reads = new Map<bigint, CatchUpCommand>();
+  private readonly reads = new Map<bigint, { readonly index: number; readonly beganAtMs: number }>();
   /** For each follower, the index after which the WAL has failed to serve it. */
   private readonly unavailable = new Map<bigint, number>();
   /** The last snapshot of each follower that has not caught up since. */
   private readonly snapshots = new Map<bigint, SentSnapshot>();
-  private readonly contacts = new Contacts();
   /** The largest size of the database in this process, and the commit index when it last shrank. */
   private readonly sizes = { last: 0, peak: 0, shrunkAtIndex: 0 };
   private absences: Absence[] = [];
@@ -135,10 +133,12 @@ export class CatchUps implements CompactedEntries {
     if (page !== undefined && page.index <= index && index < page.end.index)
       return appendOf(page, index, bytesMax);
     if (index === 0 || this.unavailable.get(follower) === index) return "unavailable";
-    if (this.reads.has(follower)) return "reading";
-    const reason = this.reasonForSnapshot(follower, index);
+    const pending = this.reads.get(follower);
+    const isLate = pending !== undefined && context.nowMs - pending.beganAtMs > READ_MS_MAX;
+    if (pending !== undefined && !isLate) return "reading";
+    const reason = isLate ? "the read has timed out" : this.reasonForSnapshot(follower, index);
     if (reason !== undefined) {
-      this.fallBack(follower, index, reason, false);
+      this.fallBack(follower, index, reason, isLate);
       return "unavailable";
     }
     const read: CatchUpCommand = {
@@ -147,21 +147,26 @@ export class CatchUps implements CompactedEntries {
       location: page?.end.index === index ? page.end : undefined,
       last: context.raft.compacted,
       bytesMax: APPENDS_PER_PAGE * context.appendBytesMax,
-      lagBytesMax: this.lagBytesMax(follower, index),
+      lagBytesMax: this.lagBytesMax(index, this.followsSnapshot(follower, index)),
     };
-    this.reads.set(follower, read);
+    this.reads.set(follower, { index, beganAtMs: context.nowMs });
     context.effects.catchUpReads.push(read);
     return "reading";
   }
 
   private reasonForSnapshot(follower: bigint, index: number): string | undefined {
     const { raft, backend } = this.context;
-    const snapshot = this.snapshots.get(follower);
-    if (snapshot?.hasArrived && index >= snapshot.index) return undefined;
-    if (!this.contacts.covers(follower, index)) return "this leader has not seen it get its last entry";
+    if (this.followsSnapshot(follower, index)) return undefined;
+    // It may have returned with its data from before a restore, which only a snapshot repairs.
+    if (!raft.sharesHistoryWith(follower)) return "this member has not exchanged entries with it";
     if (this.quotaShareBytes(index) < LAG_BYTES_MIN) return "the quota is almost used up";
     const applyCostBytes = (raft.committedIndex - index) * ENTRY_COST_BYTES;
     return applyCostBytes > Math.max(backend.size, COST_BYTES_MIN) ? "a snapshot is quicker" : undefined;
+  }
+
+  private followsSnapshot(follower: bigint, index: number): boolean {
+    const snapshot = this.snapshots.get(follower);
+    return snapshot?.hasArrived === true && index >= snapshot.index;
   }
 
   onRead(follower: bigint, result: CatchUpResult): void {
@@ -193,7 +198,6 @@ export class CatchUps implements CompactedEntries {
     };
     this.catchUps.set(follower, catchUp);
     catchUp.page = page;
-    this.contacts.extend(follower, page.index, page.end.index);
     if (nowMs - catchUp.loggedAtMs < LOG_INTERVAL_MS) return;
     catchUp.loggedAtMs = nowMs;
     memberLogger.catchingUp(follower, page.index, raft.committedIndex - page.index);
@@ -242,7 +246,7 @@ export class CatchUps implements CompactedEntries {
   }
 
   private observe(): void {
-    const { isPublished, reachable, raft, backend, nowMs } = this.context;
+    const { reachable, raft, backend, nowMs } = this.context;
     const { sizes } = this;
     for (const [follower, snapshot] of this.snapshots) {
       if (reachable.has(follower)) snapshot.reachedAtMs = nowMs;
@@ -251,27 +255,27 @@ export class CatchUps implements CompactedEntries {
     if (backend.size < sizes.last) sizes.shrunkAtIndex = raft.committedIndex;
     sizes.last = backend.size;
     sizes.peak = Math.max(sizes.peak, backend.size);
-    // Until then, the commit index may be an old one.
-    if (!isPublished) return;
-    for (const member of this.others)
-      this.contacts.observe(member, reachable.has(member), raft.committedIndex, raft.lastIndex);
   }
 
   // ---- keeping the WAL --------------------------------------------------------------------------
 
   /**
    * A leader knows what its followers have. Any other member can become the leader before an absent
-   * one returns, so it keeps what was written since it last could reach that one.
+   * one returns, so it keeps what was written since it last could reach that one, if it may serve it.
    */
   get retention(): WalRetention {
     if (this.mode !== "retain") return NO_RETENTION;
     const { raft, backend } = this.context;
     const members = this.others.flatMap((id) => {
+      if (!raft.sharesHistoryWith(id) && !this.snapshots.has(id)) return [];
       const match = raft.progressOf(id)?.match ?? 0;
       const known = Math.max(match, this.snapshots.get(id)?.index ?? 0);
       const absences = this.absences.filter(({ member }) => member === id);
       const indexes = known > 0 ? [known] : absences.map(({ index }) => index);
-      return indexes.map((index) => ({ index, lagBytesMax: this.lagBytesMax(id, index) }));
+      return indexes.map((index) => ({
+        index,
+        lagBytesMax: this.lagBytesMax(index, this.snapshots.has(id)),
+      }));
     });
     // A defragmentation, and a snapshot from a leader, need space for another database.
     return { members, reservedBytes: backend.size };
@@ -281,9 +285,9 @@ export class CatchUps implements CompactedEntries {
    * The most that is sent to a member as entries. Beyond the size of the database, a snapshot is
    * cheaper. After a snapshot there is no choice.
    */
-  private lagBytesMax(member: bigint, index: number): number {
+  private lagBytesMax(index: number, isAfterSnapshot: boolean): number {
     const { size } = this.context.backend;
-    if (this.snapshots.has(member)) return Math.max(size, USUAL_WAL_BYTES);
+    if (isAfterSnapshot) return Math.max(size, USUAL_WAL_BYTES);
     return Math.min(size, this.quotaShareBytes(index));
   }
 

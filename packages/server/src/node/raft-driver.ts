@@ -128,6 +128,7 @@ export class RaftDriver {
   /** For each other member, the time and term of its last response to this member as the leader. */
   private readonly respondedAtMs = new Map<bigint, number>();
   private readonly respondedInTerm = new Map<bigint, number>();
+  private readonly replicas = new Set<bigint>();
 
   constructor(start: RaftStart, sink: RaftSink) {
     this.memberId = start.memberId;
@@ -201,8 +202,12 @@ export class RaftDriver {
     return this.node.raft.log.committed;
   }
 
-  get lastIndex(): number {
-    return this.node.raft.log.lastIndex();
+  /**
+   * Whether this process has replicated entries to the member, or from it. Equal indexes and terms
+   * do not prove a common history, because a restore keeps the IDs and numbers the log anew.
+   */
+  sharesHistoryWith(member: bigint): boolean {
+    return this.replicas.has(member);
   }
 
   /** The entry before the first one in memory. */
@@ -345,11 +350,18 @@ export class RaftDriver {
       return this.sink.raftLogger.warn(`ignored a message from ${message.from.toString(16)}: ${fault}`);
     if (message.type === MessageType.Prop) return this.sink.onForwarded(message.entries, message.term);
     this.recordResponse(message);
+    const { from } = message;
     const committedBefore = this.committedIndex;
+    const progress = message.type === MessageType.AppResp ? this.progressOf(from) : undefined;
+    const matchBefore = progress?.match ?? 0;
     this.node.step(message);
-    if (message.from !== this.leader) return;
+    // A first acknowledgement may only report the follower's commit index, of whichever history.
+    if (matchBefore > 0 && progress!.match > matchBefore) this.replicas.add(from);
+    if (from !== this.leader) return;
     this.leaderHeardAtMs = this.sink.nowMs;
-    if (message.type === MessageType.App) this.pace.onAppend(message, committedBefore, this.committedIndex);
+    if (message.type !== MessageType.App) return;
+    if (this.committedIndex > committedBefore) this.replicas.add(from);
+    this.pace.onAppend(message, committedBefore, this.committedIndex);
   }
 
   private recordResponse({ type, term, from }: Message): void {
