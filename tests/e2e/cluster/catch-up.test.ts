@@ -34,14 +34,21 @@ async function withAbsentFollower(
   t.after(() => cluster.dispose());
   await cluster.start();
   const [leader, , follower] = cluster.members as [Member, Member, Member];
-  const id = (await etcdctl(leader, "endpoint", "status")).split(", ")[1]!;
-  await etcdctl(await cluster.leader(leader), "move-leader", id);
+  await etcdctl(await cluster.leader(leader), "move-leader", await idOf(leader));
   // The missed entries must be clearly smaller than the database.
   await putMany(leader, "old", MISSED_ENTRIES / 2, valueBytes);
   await etcdctl(follower, "put", "before", "it");
   await follower.stop("SIGKILL");
   await putMany(leader, "missed", MISSED_ENTRIES, valueBytes);
   return { leader, follower };
+}
+
+async function idOf(member: Member): Promise<string> {
+  return (await etcdctl(member, "endpoint", "status")).split(", ")[1]!;
+}
+
+async function termOf(member: Member): Promise<number> {
+  return JSON.parse(await etcdctl(member, "endpoint", "status", "--write-out=json"))[0].Status.raftTerm;
 }
 
 async function putMany(member: Member, prefix: string, count: number, valueBytes: number) {
@@ -140,7 +147,8 @@ test("a member that returns with its data from before a restore gets a snapshot"
   const backup = join(first.dataDir, "../backup.db");
   await etcdctl(first, "snapshot", "save", backup);
   await etcdctl(stale, "put", "after", "the backup");
-  for (const member of [stale, second, first]) await member.stop();
+  const staleTerm = await termOf(stale);
+  for (const member of [stale, second, first]) await member.stop("SIGKILL");
   for (const { name, dataDir, peerUrl, initialCluster } of [first, second]) {
     rmSync(dataDir, { recursive: true });
     await mustRun(ours("etcdutl"), [
@@ -149,7 +157,13 @@ test("a member that returns with its data from before a restore gets a snapshot"
     ]);
   }
   await Promise.all([first.start(), second.start()]);
-  const leader = await cluster.leader(first);
+  let leader = await cluster.leader(first);
+  // With a higher term, the stale member would be elected, as with upstream.
+  while ((await termOf(leader)) <= staleTerm) {
+    const successor = leader === first ? second : first;
+    await etcdctl(leader, "move-leader", await idOf(successor));
+    leader = successor;
+  }
   await putMany(leader, "missed", MISSED_ENTRIES, 100);
   await mustCatchUp(stale, leader);
   assert.match(first.log + second.log, /lagging follower needs a snapshot.*has not exchanged entries/);

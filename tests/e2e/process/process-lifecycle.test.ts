@@ -141,7 +141,9 @@ async function etcdctlWithCache() {
 /** Changes one letter of the output of `etcdctl version` in a cache or a bundle. */
 function withChangedOutput(path: string): Buffer {
   const bytes = readFileSync(path);
-  bytes.write("X", bytes.indexOf("etcdctl version:"));
+  // The bundler can continue a string on the next line, at any letter.
+  const text = new RegExp([..."etcdctl version:"].join("(?:\\\\\\n)?"));
+  bytes.write("X", bytes.toString("latin1").search(text));
   return bytes;
 }
 

@@ -119,6 +119,7 @@ const BY_PATTERN: readonly (readonly [RegExp, string])[] = [
   [/does not relay to this URL/, "控制台不会把请求转发到这个 URL。"],
   [/relays no more requests/, "控制台不再转发此流上的更多请求。"],
   [/link has expired/, "链接已失效，请重新运行 etcdctl console。"],
+  [/console is read-only/, "控制台处于只读模式。"],
   [/cross-origin request/, "不接受来自其他站点的请求。"],
   [/too many requests/, TOO_MANY],
   [/not found$|unknown (service|method)/i, "该成员不支持此操作。"],
