@@ -92,6 +92,6 @@ export function describePlan({
   return `${members} members, ${clients} clients, ${users} users, ${network}, ${options}, ${valueBytesMax} value bytes`;
 }
 
-function oneOf<T>(choices: readonly T[], random: Random): T {
+export function oneOf<T>(choices: readonly T[], random: Random): T {
   return choices[random.below(choices.length)]!;
 }

@@ -2,7 +2,7 @@
  * A run in which a follower returns after a long absence, again and again. Meanwhile leaders have
  * had entries overwritten, and old segments may be damaged or removed. Leaders change and messages
  * are lost while it catches up. Besides the usual checks, a follower may be sent a snapshot only if
- * something has happened to a WAL or its leader is a new one, and no member's log in memory may grow.
+ * something has happened to a WAL or its leader is a new one, and the leader's log in memory must not grow.
  */
 
 import { errorStack, type Random, SeededRandom } from "@etcd-ts/base";
@@ -10,7 +10,7 @@ import type { Member } from "@etcd-ts/server";
 import { newestWalSnapshot } from "@etcd-ts/storage";
 import type { PlantedBug } from "../planted-bugs.ts";
 import { DIRECTORY } from "../simulated-storage.ts";
-import { drawNetworkConditions } from "./cluster-plan.ts";
+import { drawNetworkConditions, oneOf } from "./cluster-plan.ts";
 import { FaultCounts } from "./fault-counts.ts";
 import { ScriptedCluster } from "./scripted-cluster.ts";
 import type { ClusterMember } from "./simulated-cluster.ts";
@@ -75,11 +75,11 @@ class CatchUpsRun {
   run(): readonly string[] {
     const { script, random } = this;
     const { cluster } = script;
-    this.script.pass(TICKS_MS);
+    script.pass(TICKS_MS);
     // A database smaller than the missed entries would be sent instead of them.
     this.write(BURSTS_MAX / 2);
     for (let round = 0; round < ROUNDS; round++) {
-      const absent = this.oneOf(cluster.members);
+      const absent = oneOf(cluster.members, random);
       this.replicating = { leader: script.leader.id, absent: absent.id };
       if (absent === script.leader) this.leaveStaleEntries(absent);
       absent.kill();
@@ -115,7 +115,7 @@ class CatchUpsRun {
         this.mayNeedSnapshot = true;
         script.restart([leader]);
       },
-      "leaders replaced": () => this.oneOf(cluster.members).campaign(),
+      "leaders replaced": () => oneOf(cluster.members, random).campaign(),
       "leaders isolated": () => this.leaveStaleEntries(leader),
       "followers crashed": () => {
         follower.crash();
@@ -161,10 +161,10 @@ class CatchUpsRun {
     const isBefore = (name: string) => name.endsWith(".wal") && Number.parseInt(name.slice(17), 16) < index;
     const names = disk.list(DIRECTORY.wal).filter(isBefore).slice(0, -2);
     if (names.length === 0) return;
-    const path = `${DIRECTORY.wal}/${this.oneOf(names)}`;
+    const path = `${DIRECTORY.wal}/${oneOf(names, random)}`;
     const bytes = Uint8Array.from(disk.readFile(path));
     const at = random.below(bytes.length + 1);
-    const [what, damage] = this.oneOf<[string, () => void]>([
+    const damages: [string, () => void][] = [
       ["segments removed", () => disk.remove(path)],
       ["segments truncated", () => disk.writeFile(path, bytes.subarray(0, at))],
       ["sectors zeroed", () => disk.writeFile(path, bytes.fill(0, at & -512, (at & -512) + 512))],
@@ -172,7 +172,8 @@ class CatchUpsRun {
         "bits flipped",
         () => disk.writeFile(path, bytes.fill(bytes[at]! ^ (1 << random.below(8)), at, at + 1)),
       ],
-    ]);
+    ];
+    const [what, damage] = oneOf(damages, random);
     damage();
     this.counts.add(what);
     this.mayNeedSnapshot = true;
@@ -216,9 +217,5 @@ class CatchUpsRun {
         this.faults.add(`a snapshot was sent although all WALs are whole: ${reason}`);
       onSnapshotWanted.call(member, message);
     };
-  }
-
-  private oneOf<T>(choices: readonly T[]): T {
-    return choices[this.random.below(choices.length)]!;
   }
 }

@@ -241,17 +241,22 @@ export class CatchUps implements CompactedEntries {
       for (const follower of byFollower.keys())
         if (raft.progressOf(follower) === undefined || hasCaughtUp(follower)) byFollower.delete(follower);
     }
-    this.observe();
+    this.expireSnapshots();
+    this.trackSize();
     if (this.mode === "retain") this.trackAbsences();
   }
 
-  private observe(): void {
-    const { reachable, raft, backend, nowMs } = this.context;
-    const { sizes } = this;
+  private expireSnapshots(): void {
+    const { reachable, nowMs } = this.context;
     for (const [follower, snapshot] of this.snapshots) {
       if (reachable.has(follower)) snapshot.reachedAtMs = nowMs;
       else if (nowMs - snapshot.reachedAtMs > SNAPSHOT_ABSENCE_MS_MAX) this.snapshots.delete(follower);
     }
+  }
+
+  private trackSize(): void {
+    const { raft, backend } = this.context;
+    const { sizes } = this;
     if (backend.size < sizes.last) sizes.shrunkAtIndex = raft.committedIndex;
     sizes.last = backend.size;
     sizes.peak = Math.max(sizes.peak, backend.size);
