@@ -4,8 +4,8 @@
 # ETCD_ variables are ignored. Durations are whole numbers of nanoseconds.
 
 name: m1
-# Relative to the working directory, which is /var/lib/etcd under the systemd unit and in the container.
-data-dir: m1.etcd
+# An existing member must keep its directory. In any other, it starts as an empty store.
+data-dir: /var/lib/etcd
 
 # For remote access, listen on http://0.0.0.0:2379 and advertise this machine's address. Without TLS and
 # authentication, anyone who can reach the port can read and change everything.

@@ -5,7 +5,8 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { createClient } from "@etcd-ts/client";
-import { Cluster, EARLIER_BUILD, ours, until } from "@etcd-ts/harness";
+import { Cluster, EARLIER_BUILD, mustRun, ours, scratch, until } from "@etcd-ts/harness";
+import { archived, call, etcdutl, put } from "../../fixtures/backup-calls.ts";
 
 const EARLIER = join(EARLIER_BUILD, "bin", "etcd");
 const skip = !existsSync(EARLIER) && "the earlier build is not installed (npm run upstream -- earlier)";
@@ -83,4 +84,21 @@ test("three members roll to this build and back under load, and lose nothing", {
   await Promise.all(writers);
   await assertNothingLost();
   t.diagnostic(`${acknowledged.size} acknowledged writes`);
+});
+
+test("this build restores a continuous backup of the earlier one", { skip }, async (t) => {
+  const url = scratch();
+  await mustRun(join(EARLIER_BUILD, "bin", "etcdutl"), ["backup", "init", url]);
+  const cluster = await Cluster.startIn(t, 1, { program: EARLIER, flags: [`--backup-url=${url}`] });
+  const member = cluster.members[0]!;
+  // The second write follows the first snapshot, so only the archived log has it.
+  await archived(member, await put(member, "a"));
+  await archived(member, await put(member, "b"));
+  await member.stop();
+
+  const dataDir = join(scratch(), "restored");
+  await etcdutl("backup", "restore", url, `--data-dir=${dataDir}`);
+  const restored = await Cluster.startIn(t, 1, { program: ours("etcd"), flags: [`--data-dir=${dataDir}`] });
+  const { count } = await call(restored.members[0]!, "kv/range", { key: btoa("a"), range_end: btoa("c") });
+  assert.equal(count, "2");
 });

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { Cluster, eventually, mustRun, ours, scrape, scratch } from "@etcd-ts/harness";
 import { parse } from "yaml";
-import { newLocation } from "../../fixtures/backup-calls.ts";
+import { call, newLocation } from "../../fixtures/backup-calls.ts";
 import { CHART, PROMTOOL, without } from "./chart.ts";
 
 const skip = without(PROMTOOL);
@@ -25,6 +25,7 @@ type Series = [metric: string, bad: string, good: string];
 /** The minute at which the alert must fire for the first cluster alone. The clock starts at 0. */
 const CASES: Record<string, [minute: number, ...series: Series[]]> = {
   EtcdNoLeader: [5, ["etcd_server_has_leader", "1 0x4", "1x4 0"]],
+  EtcdAllMembersDown: [5, ["etcd_server_has_leader", "1 stale", "1x4 stale"]],
   // A rolling restart of three members elects at most three leaders.
   EtcdFrequentElections: [15, ["etcd_server_leader_changes_seen_total", "1+1x15", "1 2 3 4x12"]],
   EtcdQuotaAlmostFull: [
@@ -37,6 +38,7 @@ const CASES: Record<string, [minute: number, ...series: Series[]]> = {
     ["etcd_mvcc_db_total_size_in_bytes", "50 99", "99 90"],
     ["etcd_server_quota_backend_bytes", "100 100", "100 100"],
   ],
+  EtcdAlarm: [1, ['etcd_debugging_server_alarms,alarm_type="NOSPACE"', "0 1", "1 0"]],
   EtcdBackupBehind: [10, ["etcd_backup_lag_seconds", "0+60x10", "5x8 70 130"]],
   EtcdBackupCutOff: [
     20,
@@ -124,6 +126,8 @@ test("a leader exports every metric of the alerts and the dashboard, and each ha
     program: ours("etcd"),
     flags: [`--backup-url=${await newLocation()}`, "--auto-repair"],
   });
+  // The metric of alarms appears with the first one.
+  await call(cluster.members[0]!, "maintenance/alarm", { action: "ACTIVATE", memberID: 1, alarm: "NOSPACE" });
   const exported = await eventually(async () => {
     const text = await scrape((await cluster.leader(cluster.members[0]!)).clientUrl);
     return text.includes("\netcd_server_is_leader 1") && text;

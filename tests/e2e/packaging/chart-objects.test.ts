@@ -280,6 +280,19 @@ test("an API server accepts the chart as restricted, and it grows only as in the
   await Promise.all([deploy({ ...grown, image: "etcd-ts:next" }), completeHooks(markerId, "")]);
   assert.equal(await marker(), markerId);
 
+  const hasImage = (image: string) =>
+    eventually(async () => assert.equal(await get("pod etcd-4", "{.spec.containers[0].image}"), image), {
+      intervalMs: 300,
+    });
+  const partition = "{.spec.updateStrategy.rollingUpdate.partition}";
+  await hasImage("etcd-ts:next");
+  await kubectl(fromGuide('"partition":99').replaceAll("'", ""));
+  await kubectl(fromGuide("delete pod POD").replace("POD", "etcd-4 --wait=false"));
+  await hasImage("etcd-ts:test");
+  await mustRun(HELM, ["rollback", "etcd", "--namespace=ns"], { env });
+  assert.equal(await get("statefulset etcd", partition), "99");
+  await kubectl(fromGuide('"partition":0').replaceAll("'", ""));
+
   await mustRun(HELM, ["uninstall", "etcd", "--namespace=ns"], { env });
   await assert.rejects(deploy({}), /cannot change/);
   await Promise.all([

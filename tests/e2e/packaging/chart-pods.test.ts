@@ -115,10 +115,14 @@ test("without a backup, a pod that has lost its volume starts only as a new memb
     start 2; wait_for "failed to get cluster response" 2.log
     start 0 1; fails 2 "has already been bootstrapped"; ready 0 1
 
+    retry ${guide("member replace --dry-run")}
+    stop 1; if ${guide("member replace --dry-run")} --command-timeout=1s --dial-timeout=1s; then false; fi
+    start 1; ready 0 1
+
     # The hook of an upgrade waits for this pod.
     rollout > rollout.log & rollout=$!; wait_for "waiting for etcd-2" rollout.log
 
-    ${guide("member replace")} --stable-time=1s > replace.log &
+    ${guide("member replace etcd-2")} --stable-time=1s > replace.log &
     replace=$!; wait_for ETCD_INITIAL_CLUSTER_STATE replace.log
     start 2; wait $replace; wait $rollout; ready 2
     [[ $(pod=2 ctl get key --print-value-only) == 1 ]]
@@ -195,6 +199,7 @@ test("with TLS, authentication and a backup, only an operator's command restores
     ${guide("etcdctl undo").replace("REVISION", "$((revision + 1))")} $identity --user='root:a:$b*'; holds 2
     revision=$((revision + 2)); retry verified
     stop 1 2; ${guide("backup check")} $identity
+    ${guide("restore-cluster --dry-run")} $identity
 
     stop 0; rm -r data-etcd-{0,1,2}; init
     start 0 1 2; for i in 0 1 2; do wait_for "waiting for an operator" $i.log; done
@@ -231,7 +236,7 @@ test("three members grow to five despite an interruption and two lost volumes", 
     start 0 1; for i in 2 3 4; do fails $i "member count is unequal"; done
     ready 0 1; voters 3; retry ctl put key 2
 
-    ${guide("member replace")} --stable-time=1s > replace.log &
+    ${guide("member replace etcd-2")} --stable-time=1s > replace.log &
     replace=$!; wait_for ETCD_INITIAL_CLUSTER_STATE replace.log
     ${add("etcd-4")}
     start 2 3 4; wait $replace; hooks; voters 3
@@ -250,6 +255,6 @@ test("three members grow to five despite an interruption and two lost volumes", 
     retry archived
 
     stop 0 3 4; rm -r data-etcd-{0..4}; start {0..4}
-    ${guide("restore-cluster")}; ready {0..4}; voters 5
+    ${guide("restore-cluster URL")}; ready {0..4}; voters 5
     [[ $(pod=4 ctl get key --print-value-only) == 3 ]]`);
 });

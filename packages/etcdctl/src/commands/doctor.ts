@@ -129,10 +129,11 @@ function reportLines({ members, failuresTolerated, findings, skipped, passed }: 
   const reasons = [...new Set(skipped.map(({ reason }) => reason))];
   const idsOf = (reason: string) => skipped.filter((it) => it.reason === reason).map(({ id }) => id);
   const count = (n: number, noun: string) => `${n} ${noun}${n === 1 ? "" : "s"}`;
+  const counting = members.some(({ state }) => state === "unknown") ? ", counting only examined members" : "";
   const tolerance =
     failuresTolerated < 0
       ? "No quorum was observed."
-      : `The cluster tolerates ${count(failuresTolerated, "member failure")}.`;
+      : `The cluster tolerates ${count(failuresTolerated, "member failure")}${counting}.`;
   const paragraphs = [
     memberLines(members),
     writeLines(members),

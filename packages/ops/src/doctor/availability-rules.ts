@@ -188,7 +188,8 @@ export const AVAILABILITY_RULES = {
     );
   }),
 
-  "leader-changes": ({ live }) => {
+  "leader-changes": (cluster) => {
+    const { live } = cluster;
     const changes = "etcd_server_leader_changes_seen_total";
     if (!live.some(({ recent }) => recent)) return NO_METRICS;
     for (const { name, now, recent, intervalMs } of live) {
@@ -215,7 +216,7 @@ export const AVAILABILITY_RULES = {
         ],
       };
     }
-    return false;
+    return notExamined(cluster);
   },
 
   "even-voters": ({ voters: { length }, observation }) => {
@@ -316,9 +317,9 @@ export const AVAILABILITY_RULES = {
     });
   },
 
-  "clock-skew": ({ live }) => {
+  "clock-skew": (cluster) => {
     // Each probe confines the offset of a member's clock to an interval. Delays only widen it.
-    const clocks = live.flatMap(({ name, probes }) => {
+    const clocks = cluster.live.flatMap(({ name, probes }) => {
       const dated = probes.filter(({ dateMs }) => !Number.isNaN(dateMs));
       const minMs = Math.max(...dated.map(({ dateMs, receivedMs }) => dateMs - receivedMs));
       const maxMs = Math.min(...dated.map(({ dateMs, sentMs }) => dateMs + 1000 - sentMs));
@@ -328,8 +329,8 @@ export const AVAILABILITY_RULES = {
     const ahead = clocks.reduce((a, b) => (a.minMs > b.minMs ? a : b));
     const behind = clocks.reduce((a, b) => (a.maxMs < b.maxMs ? a : b));
     const skewMs = ahead.minMs - behind.maxMs;
-    return (
-      skewMs > 1000 && {
+    if (skewMs <= 1000) return notExamined(cluster);
+    return {
         severity: "warning",
         title: t("The members' clocks differ", "各成员的时钟不一致"),
         evidence: t(
@@ -341,7 +342,6 @@ export const AVAILABILITY_RULES = {
           "各成员对证书和 JWT 是否过期的判断会不一致，日志的时间也对不上。",
         ),
         fix: [t("On each host:", "在每台主机上运行："), "timedatectl set-ntp true"],
-      }
-    );
+      };
   },
 } satisfies Record<string, Rule>;

@@ -83,14 +83,17 @@ export class ClusterView {
     this.leader = this.live.find(({ now }) => now.isLeader);
   }
 
-  /** How many more voters can fail. -1 if the quorum is lost. */
+  /**
+   * How many more voters can fail. -1 if the quorum is lost. One that was not examined may be hung
+   * although its peers are connected to it, so it is not counted.
+   */
   get failuresTolerated(): number {
     const hasLeader = this.live.some(({ now }) => now.hasLeader);
-    const working = this.voters.filter((voter) => {
-      const live = this.find(voter.id);
-      return live ? isWorking(this.conditionOf(live)) : !this.isDown(voter);
-    });
-    return hasLeader ? Math.max(working.length - this.quorum, -1) : -1;
+    const examined = this.voters.flatMap(({ id }) => this.find(id) ?? []);
+    const working = examined.filter((voter) => isWorking(this.conditionOf(voter)));
+    const unknown = this.voters.filter((voter) => !this.find(voter.id) && !this.isDown(voter));
+    if (!hasLeader || working.length + unknown.length < this.quorum) return -1;
+    return Math.max(working.length - this.quorum, 0);
   }
 
   /** Only work that the member already had at the first sample can show a stall. */
@@ -141,10 +144,11 @@ export function eachMember(check: (member: LiveMember, cluster: ClusterView) => 
 }
 
 /** The reasons why a check of all members has not passed, although it found nothing. */
-export function notExamined(cluster: ClusterView): Text[] {
-  return cluster.members
-    .filter(({ id }) => !cluster.find(id))
-    .map(({ name }) => t(`${name} was not examined`, `未能检查 ${name}`));
+export function notExamined(
+  cluster: ClusterView,
+  members = cluster.members.filter(({ id }) => !cluster.find(id)),
+): Text[] {
+  return members.map(({ name }) => t(`${name} was not examined`, `未能检查 ${name}`));
 }
 
 export const NO_METRICS = t("/metrics is not available", "无法访问 /metrics");

@@ -107,6 +107,20 @@ test("a stalled member does not count for the failures that the cluster tolerate
   assert.deepEqual([tolerated(5), tolerated(6)], [0, 1]);
 });
 
+test("a member that only its peers reach neither adds a tolerated failure nor passes a comparison", () => {
+  const endpoints = ["1", "2"].map((id) => {
+    const text = `etcd_server_has_leader 1\n${peers("known", "3")}${peers("active", "3")}`;
+    const sample = { id, atMs: NOW_MS, metrics: Metrics.parse(text) };
+    return { endpoint: id, before: sample, after: sample, probes: [] };
+  });
+  const hashes = endpoints.map(({ endpoint: id }) => ({ id, hash: 7, revision: 1, compactRevision: 0 }));
+  const report = reportOf({ endpoints, hashes: { result: "equal", hashes } });
+  assert.equal(report.failuresTolerated, 0);
+  for (const id of ["hash-mismatch", "leader-changes"])
+    assert.equal(report.skipped.find((it) => it.id === id)?.reason, "3 was not examined");
+  assert.equal(reportOf({ endpoints: endpoints.slice(1) }).failuresTolerated, 0);
+});
+
 test("members differ if their releases or commits do, or if one runs upstream", () => {
   const build = (release: string, commit: string) =>
     `etcd_server_build_info{commit="${commit}",release="${release}"} 1`;

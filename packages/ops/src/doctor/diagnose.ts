@@ -32,7 +32,7 @@ export interface Finding extends Pick<Problem, "severity" | "member"> {
 /** Can be serialized as JSON. */
 export interface Report {
   readonly members: readonly MemberSummary[];
-  /** How many more voters can fail. -1 without a quorum. */
+  /** How many more voters can fail, counting only those that were examined. -1 without a quorum. */
   readonly failuresTolerated: number;
   /** Critical findings come first. */
   readonly findings: readonly Finding[];
@@ -85,8 +85,8 @@ const DISRUPTIVE: readonly FindingId[] = [
   "slow-network",
 ];
 const NO_SPARE = t(
-  "Caution: no voter can be spared. While one restarts or is blocked, the cluster stops.",
-  "注意：投票成员已没有冗余。任何一个重启或阻塞期间，集群都会停止服务。",
+  "Caution: no voter can be spared. While one restarts or is blocked, the cluster may stop.",
+  "注意：投票成员已没有冗余。任何一个重启或阻塞期间，集群都可能停止服务。",
 );
 const NO_MEMBER = t("no member responds", "没有成员响应");
 const SEVERAL_CLUSTERS = t("there are several clusters", "存在多个集群");

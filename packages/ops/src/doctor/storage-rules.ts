@@ -8,6 +8,7 @@ import {
   eachMember,
   type LiveMember,
   NO_METRICS,
+  notExamined,
   type Problem,
   type Rule,
 } from "./cluster-view.ts";
@@ -61,8 +62,11 @@ export const STORAGE_RULES = {
     const comparison = cluster.observation.hashes;
     if ("en" in comparison) return comparison;
     if (comparison.result === "unknown") return comparison.reason;
-    if (comparison.result === "equal") return false;
     const { hashes } = comparison;
+    if (comparison.result === "equal") {
+      const missing = cluster.voters.filter(({ id }) => !hashes.some((hash) => hash.id === id));
+      return notExamined(cluster, missing);
+    }
     const outliers = hashes.filter(
       ({ hash }) => hashes.filter((other) => other.hash === hash).length < cluster.quorum,
     );
@@ -177,12 +181,12 @@ export const STORAGE_RULES = {
     );
   }),
 
-  "quota-mismatch": ({ live }) => {
-    const known = live.filter(({ now }) => now.quotaBytes !== 0);
+  "quota-mismatch": (cluster) => {
+    const known = cluster.live.filter(({ now }) => now.quotaBytes !== 0);
     if (known.length === 0) return NO_QUOTA;
     const quotas = known.map(({ now }) => Math.max(now.quotaBytes, -1));
-    return (
-      new Set(quotas).size > 1 && {
+    if (new Set(quotas).size === 1) return notExamined(cluster);
+    return {
         severity: "warning",
         title: t("The members have different quotas", "各成员的配额不一致"),
         evidence: clauses(
@@ -200,8 +204,7 @@ export const STORAGE_RULES = {
           t("Restart one member at a time with:", "使用以下参数逐个重启成员："),
           `etcd --quota-backend-bytes=${Math.max(...quotas)}`,
         ],
-      }
-    );
+      };
   },
 
   fragmented: eachMember((member) => {

@@ -10,6 +10,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has no leader, so it cannot serve writes."
           description: Check that a majority of the members run, and reach each other.
+      - alert: EtcdAllMembersDown
+        expr: >-
+          count by (job) (count_over_time(etcd_server_has_leader{job=~".+"}[1d]))
+          unless count by (job) (etcd_server_has_leader{job=~".+"})
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: No member of {{ $labels.job }} reports metrics any more.
+          description: Check that the members run, and that Prometheus reaches them.
       - alert: EtcdFrequentElections
         expr: max by (job) (increase(etcd_server_leader_changes_seen_total{job=~".+"}[15m])) > 4
         for: 5m
@@ -31,6 +40,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has filled its quota, so the cluster rejects writes, or soon will."
           description: Compact and defragment, or raise --quota-backend-bytes. Then run "etcdctl alarm disarm".
+      # An alarm can outlast its cause.
+      - alert: EtcdAlarm
+        expr: max by (job, alarm_type) (etcd_debugging_server_alarms{job=~".+"}) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.job }} rejects writes because of the alarm {{ $labels.alarm_type }}."
+          description: Run "etcdctl doctor".
 
   - name: etcd-ts-backup
     rules:
