@@ -29,6 +29,8 @@ const [REVISIONS_BELOW, TRANSACTIONS_BELOW, STREAMS_BELOW] = [20_000, 5, 200_000
 const STEP_MS = 1000;
 const [DEFRAGMENT_STEPS, BACKUP_STEPS, KILL_STEPS] = [7, 31, 11];
 const RETAIN_SECONDS = 3;
+/** This is more than a member writes between two steps' compactions. */
+const LONG_HISTORY_REVISIONS = 150_000;
 const ABSENCE_MS_MAX = 3000;
 const LOG_INTERVAL_MS = 30_000;
 
@@ -134,7 +136,7 @@ class Soak {
     const pause = sleep(STEP_MS);
     await this.compact();
     if (this.defragments && this.steps % DEFRAGMENT_STEPS === 0) await this.defragment(this.anyMember());
-    if (this.steps % BACKUP_STEPS === 0) await this.backUp();
+    if (this.steps % BACKUP_STEPS === 0) await this.backUpWithLongHistory();
     await pause;
     if (performance.now() - this.loggedAtMs < LOG_INTERVAL_MS) return;
     this.loggedAtMs = performance.now();
@@ -183,6 +185,21 @@ class Soak {
   private async defragment(member: Member) {
     await call(member, "Maintenance/Defragment");
     this.count("defragmentations");
+  }
+
+  /**
+   * A backup delays the next compaction, and the file keeps the size of its longest history. If
+   * that length depended on the duration of the backup, the slowest one would look like a leak.
+   */
+  private async backUpWithLongHistory() {
+    const { load } = this;
+    const pauseWhenLong = async () => {
+      await until(() => load.historyRevisions >= LONG_HISTORY_REVISIONS, { timeoutMs: 600_000 });
+      load.pause();
+    };
+    await Promise.all([this.backUp(), pauseWhenLong()]);
+    await this.compact();
+    load.resume();
   }
 
   /** Upstream's tool hashes the backup, which also gives a single member a second opinion. */

@@ -214,6 +214,11 @@ export class KubernetesLoad {
     }
   }
 
+  /** The revisions since that of the last compaction. */
+  get historyRevisions() {
+    return this.revision - this.compactedRevision;
+  }
+
   canCompact(ageSeconds: number) {
     return (this.history[this.historyIndexOf(ageSeconds)]?.revision ?? 0) > this.compactedRevision;
   }
