@@ -102,18 +102,18 @@ test("the leader keeps the WAL for an absent member, until it restarts", async (
   await until(() => segmentsOf(leader).length === 5);
 });
 
-test("a leader that was killed catches up from its successor's WAL", async (t) => {
+test("a leader that was stopped catches up from its successor's WAL", async (t) => {
   const cluster = await Cluster.create(3, { program: ours("etcd") });
   t.after(() => cluster.dispose());
   await cluster.start();
-  const killed = await cluster.leader(cluster.members[0]!);
-  await putMany(killed, "old", BATCH, 100);
-  await killed.stop("SIGKILL");
-  const survivor = cluster.members.find((member) => member !== killed)!;
+  const stopped = await cluster.leader(cluster.members[0]!);
+  await putMany(stopped, "old", BATCH, 100);
+  await stopped.stop();
+  const survivor = cluster.members.find((member) => member !== stopped)!;
   await etcdctl(survivor, "put", "after", "the election");
   await putMany(survivor, "missed", MISSED_ENTRIES, 100);
   const leader = await cluster.leader(survivor);
-  await mustCatchUp(killed, leader);
+  await mustCatchUp(stopped, leader);
   await leader.logged("follower has caught up from the WAL");
   assert.deepEqual(snapshotLinesOf(leader), []);
 });
@@ -166,5 +166,5 @@ test("a member that returns with its data from before a restore gets a snapshot"
   }
   await putMany(leader, "missed", MISSED_ENTRIES, 100);
   await mustCatchUp(stale, leader);
-  assert.match(first.log + second.log, /lagging follower needs a snapshot.*has not exchanged entries/);
+  assert.match(first.log + second.log, /lagging follower needs a snapshot.*acknowledged no entry/);
 });

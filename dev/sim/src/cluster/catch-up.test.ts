@@ -27,7 +27,7 @@ for (let seed = 1; seed <= (IS_LONG ? 20 : 2); seed++) {
 }
 
 for (const [bug, words] of [
-  ["overwritten-entry-sent", /committed entry \d+ has changed/],
+  ["overwritten-entry-sent", /entry \d+ of term \d+ follows entries of terms/],
   ["retention-ignored", /a snapshot was sent although all WALs are whole/],
 ] as const) {
   test(`the catch-up simulation catches a planted ${bug}`, () => {
@@ -48,6 +48,19 @@ test("reads do not make the leader repeat the entries of a probe", () => {
   follower.process.resumeDisk();
   script.untilEqual();
   assert.ok(entriesSent <= 30, `${entriesSent} entries were sent for 10 that were missed`);
+});
+
+test("a leader ignores the acknowledgement of an entry that it does not have", () => {
+  const { script, leader, follower } = withStoppedFollower();
+  const { raft } = leader.simulated.member!;
+  const matchAfter = (index: number) => {
+    const acknowledgement = new Message(MessageType.AppResp, leader.id, follower.id);
+    leader.simulated.receive(Object.assign(acknowledgement, { term: raft.term, index }));
+    script.pass(10);
+    return raft.progressOf(follower.id)!.match;
+  };
+  const [{ match }, last] = [raft.progressOf(follower.id)!, raft.committedIndex];
+  assert.deepEqual([last + 1, last].map(matchAfter), [match, last]);
 });
 
 test("a backlog of heartbeats is not answered one by one", () => {

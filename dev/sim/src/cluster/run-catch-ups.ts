@@ -1,8 +1,9 @@
 /**
- * A run in which a follower returns after a long absence, again and again. Meanwhile leaders have
+ * A run in which a follower returns after a long absence, again and again. Its leader has often
  * had entries overwritten, and old segments may be damaged or removed. Leaders change and messages
  * are lost while it catches up. Besides the usual checks, a follower may be sent a snapshot only if
- * something has happened to a WAL or its leader is a new one, and the leader's log in memory must not grow.
+ * something has happened to a WAL or the term has changed, and the leader's log in memory must not
+ * grow.
  */
 
 import { errorStack, type Random, SeededRandom } from "@etcd-ts/base";
@@ -26,6 +27,7 @@ const BURSTS_MAX = 30;
 const VALUE_BYTES = 150;
 const SEGMENT_BYTES = 8192;
 const TICKS_MS = 500;
+const AFTER_REQUEST_TIMEOUT_MS = 10_000;
 
 export interface CatchUpsResult {
   readonly faults: readonly string[];
@@ -49,8 +51,8 @@ class CatchUpsRun {
   private readonly faults = new Set<string>();
   /** Whether a WAL may lack entries. Every snapshot leaves a gap in its receiver's. */
   private mayNeedSnapshot = false;
-  /** The absent member and the leader that it has left, which must serve it. */
-  private replicating: { leader: bigint; absent: bigint } | undefined;
+  /** The term in which the absent member left. Its leader must serve it. */
+  private termOfAbsence = 0;
   private writes = 0;
 
   constructor(
@@ -79,21 +81,18 @@ class CatchUpsRun {
     // A database smaller than the missed entries would be sent instead of them.
     this.write(BURSTS_MAX / 2);
     for (let round = 0; round < ROUNDS; round++) {
-      const absent = oneOf(cluster.members, random);
-      this.replicating = { leader: script.leader.id, absent: absent.id };
-      if (absent === script.leader) this.leaveStaleEntries(absent);
-      absent.kill();
-      cluster.network.heal();
-      // The usual segments must cover the writes until the followers notice the absence.
-      this.write(random.below(5));
-      script.until(() => cluster.members.every((it) => !it.simulated.member?.reachable.has(absent.id)));
-      script.pass(TICKS_MS);
-      this.write(random.below(BURSTS_MAX / 3));
       const overwritten = script.leader;
       this.leaveStaleEntries(overwritten);
+      // Repeated writes would fill the overwritten indexes before the absence begins.
+      if (random.below(3) > 0) script.pass(AFTER_REQUEST_TIMEOUT_MS);
       cluster.network.heal();
-      this.write(5 + random.below(BURSTS_MAX / 2));
       if (random.below(3) > 0) this.makeLeader(overwritten);
+      script.pass(TICKS_MS);
+      script.untilEqual();
+      const absent = oneOf(cluster.members, random);
+      this.termOfAbsence = script.leader.simulated.member!.raft.term;
+      absent.kill();
+      this.write(5 + random.below(BURSTS_MAX - 5));
       if (random.below(4) === 0) this.damageWal(script.leader);
       this.catchUp(absent);
     }
@@ -110,11 +109,7 @@ class CatchUpsRun {
     script.until(() => sourceOf() !== undefined || follower.simulated.member!.isPublished, 1);
     script.pass(random.below(30));
     const interruptions = {
-      "leaders killed": () => {
-        // A member that restarts no longer knows for whom it has kept its segments.
-        this.mayNeedSnapshot = true;
-        script.restart([leader]);
-      },
+      "leaders killed": () => script.restart([leader]),
       "leaders replaced": () => oneOf(cluster.members, random).campaign(),
       "leaders isolated": () => this.leaveStaleEntries(leader),
       "followers crashed": () => {
@@ -140,7 +135,7 @@ class CatchUpsRun {
     const { script } = this;
     const { term } = leader.simulated.member!.raft;
     script.cluster.isolate(leader);
-    for (let i = 0; i <= this.random.below(BURST_WRITES); i++) this.put(leader);
+    for (let left = 1 + this.random.below(2 * BURST_WRITES); left > 0; left--) this.put(leader);
     script.until(
       () => !leader.simulated.member!.isLeader && script.leader.simulated.member!.raft.term > term,
     );
@@ -210,9 +205,7 @@ class CatchUpsRun {
     };
     member.onSnapshotWanted = (message) => {
       this.counts.add("snapshots");
-      const { leader, absent } = this.replicating!;
-      const isKnown = message.to === leader || (member.id === leader && message.to === absent);
-      if (!isKnown && reason.includes("has not exchanged")) this.mayNeedSnapshot = true;
+      if (member.raft.term > this.termOfAbsence) this.mayNeedSnapshot = true;
       if (!this.mayNeedSnapshot)
         this.faults.add(`a snapshot was sent although all WALs are whole: ${reason}`);
       onSnapshotWanted.call(member, message);

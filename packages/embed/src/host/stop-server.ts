@@ -78,6 +78,8 @@ async function transferLeadership({ handle, config }: ServerParts, stopLogger: S
   stopLogger.transferFinished(member.id, successor, performance.now() - begunAtMs);
   // Followers that do not know the new leader yet still forward writes here.
   await wait(config.heartbeatInterval);
+  // Without an acknowledgement from this member, its successor would later send it a snapshot.
+  await until(() => member.hasAppliedInTerm, LAST_PROPOSALS_MS);
 }
 
 /**

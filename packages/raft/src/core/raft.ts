@@ -1105,13 +1105,7 @@ export class Raft {
     if (compactedEntries === undefined || progress.next > this.log.lastIndex() + 1)
       return this.maybeSendSnapshot(progress);
     if (!progress.recentActive) return false;
-    // Nothing is known of this follower's log. It responds to a probe at index 0 with its commit
-    // index, up to which all logs match.
-    const isFirstProbe = progress.match === 0 && progress.state === "StateProbe";
-    if (isFirstProbe) progress.next = 1;
-    const found = isFirstProbe
-      ? { term: 0, entries: NO_ENTRIES }
-      : compactedEntries.after(progress.id, progress.next - 1, messageBytesMax);
+    const found = compactedEntries.after(progress.id, progress.next - 1, messageBytesMax);
     if (found === "reading") return false;
     if (found === "unavailable") return this.maybeSendSnapshot(progress);
     const isWindowFull = () =>

@@ -300,7 +300,7 @@ function catchUpFamilies({ catchUps, metrics, isLeader }: Member): Family[] {
   return [
     counter(
       "etcd_server_catch_up_read_failures_total",
-      "Reads for a lagging follower that found the WAL damaged, incomplete or unreadable.",
+      "Reads for a lagging follower that timed out, or found the WAL damaged, incomplete or unreadable.",
       metrics.catchUpReadFailures,
     ),
     ...(isLeader ? [labelled("etcd_server_follower_catching_up", "gauge", help, samples)] : []),

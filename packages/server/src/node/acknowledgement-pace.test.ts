@@ -60,3 +60,13 @@ test("a follower delays no acknowledgement between a snapshot and the end of its
   for (let index = 12; index < 17; index++) pace.onAppend(appendOf(index, 1000), index - 1, index);
   assert.equal(pace.maybeHold(acknowledgement(16)), true);
 });
+
+test("a follower that is cut off for 30 seconds after a snapshot delays its acknowledgements again", () => {
+  const isDelayed = (silenceMs: number) => {
+    const pace = new AcknowledgementPace(2.5 * ENTRY_BYTES);
+    pace.onSnapshot();
+    pace.onLeaderHeard(silenceMs);
+    return afterAppends(1000, pace).maybeHold(acknowledgement(5));
+  };
+  assert.deepEqual([30_000, 30_001].map(isDelayed), [false, true]);
+});

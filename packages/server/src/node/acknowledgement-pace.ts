@@ -11,6 +11,8 @@ import { type Message, MessageType } from "@etcd-ts/proto";
 
 /** The memory of an entry besides its data. */
 const ENTRY_OVERHEAD_BYTES = 256;
+/** An upstream leader keeps the entries after a snapshot for this long. */
+const EXEMPT_SILENCE_MS_MAX = 30_000;
 
 export class AcknowledgementPace {
   /** The unapplied appends that were committed when they arrived. `index` is their last entry's. */
@@ -44,6 +46,11 @@ export class AcknowledgementPace {
     this.backlog = [];
     this.backlogBytes = 0;
     this.held = undefined;
+  }
+
+  /** After a long silence, the leader can have far more to send than followed the snapshot. */
+  onLeaderHeard(silenceMs: number): void {
+    if (silenceMs > EXEMPT_SILENCE_MS_MAX) this.exemptUntilIndex = 0;
   }
 
   /** Returns false if the response is to be sent now. */

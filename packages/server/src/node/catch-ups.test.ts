@@ -11,9 +11,8 @@ const GIGABYTE = 2 ** 30;
 function leaderOf(quotaBytes = 8 * GIGABYTE, isSeen = true) {
   const raft = {
     committedIndex: 50,
-    sharesHistoryWith: () => isSeen,
     compacted: { index: 5000, term: 2 },
-    progressOf: () => ({ match: 0 }),
+    progressOf: () => ({ match: isSeen ? 100 : 0 }),
   };
   const backend = { size: GIGABYTE };
   const link = { isUp: isSeen };
@@ -21,6 +20,7 @@ function leaderOf(quotaBytes = 8 * GIGABYTE, isSeen = true) {
     id: 1n,
     nowMs: 0,
     effects: { catchUpReads: [] },
+    metrics: { catchUpReadFailures: 0 },
     memberLogger: new MemberLogger(SILENT_LOGGER, 1n, 1n),
     membership: { list: () => [{ id: FOLLOWER }] },
     reachable: { has: () => link.isUp },
@@ -34,9 +34,15 @@ function leaderOf(quotaBytes = 8 * GIGABYTE, isSeen = true) {
   return { catchUps, context, link, raft, backend, isServed };
 }
 
-test("the WAL serves only a member that shares the leader's history", () => {
+test("the WAL serves only a member that has acknowledged an entry in this term", () => {
   assert.equal(leaderOf().isServed(100), true);
   assert.equal(leaderOf(8 * GIGABYTE, false).isServed(100), false);
+});
+
+test("the WAL is kept only for a member that it would serve", () => {
+  const keptAfter = (isSeen: boolean) =>
+    leaderOf(8 * GIGABYTE, isSeen).catchUps.retention.members.map(({ index }) => index);
+  assert.deepEqual([true, false].map(keptAfter), [[100], []]);
 });
 
 test("a follower gets a snapshot if a read takes more than 30 seconds", () => {
@@ -44,6 +50,7 @@ test("a follower gets a snapshot if a read takes more than 30 seconds", () => {
   assert.equal(isServed(100), true);
   context.nowMs = 30_001;
   assert.equal(isServed(100), false);
+  assert.equal(context.metrics.catchUpReadFailures, 1);
 });
 
 test("a snapshot exempts its receiver from the quota only until that has been away for 30 seconds", () => {
@@ -53,6 +60,19 @@ test("a snapshot exempts its receiver from the quota only until that has been aw
   [link.isUp, context.nowMs] = [false, 30_001];
   catchUps.onTick();
   assert.equal(isServed(900), false);
+});
+
+test("a follower that falls behind within 30 seconds of a snapshot gets no second one", () => {
+  const isServedAfter = (ms: number) => {
+    const { catchUps, context, raft, isServed } = leaderOf(GIGABYTE);
+    catchUps.onSnapshot(FOLLOWER, 100);
+    catchUps.onSnapshotArrived(FOLLOWER);
+    [raft.compacted.index, context.nowMs] = [100, ms];
+    catchUps.onTick();
+    raft.compacted.index = 5000;
+    return isServed(100);
+  };
+  assert.deepEqual([30_000, 30_001].map(isServedAfter), [true, false]);
 });
 
 test("the WAL serves an unseen member once it has installed a snapshot", () => {

@@ -6,8 +6,9 @@
  *                          │ yes                                     │ unavailable, failed
  *                          └─> append                                └─> snapshot
  *
- * Invariants: a follower costs one page, one read in flight, and a window of appends. A page has
- * only committed entries, so it stays valid in any later term.
+ * Invariants: a follower costs one page, one read in flight, and a window of appends. It is served
+ * only if it has acknowledged an entry in this leader's term, or has its snapshot. Equal indexes and
+ * terms do not prove a common history, because a restore keeps the IDs and numbers the log anew.
  */
 
 import type { Entry } from "@etcd-ts/proto";
@@ -50,7 +51,6 @@ export interface CatchUpContext {
     readonly committedIndex: number;
     readonly compacted: WalPosition;
     progressOf(member: bigint): Readonly<Progress> | undefined;
-    sharesHistoryWith(member: bigint): boolean;
     resumeAppends(member: bigint): void;
   };
 }
@@ -69,18 +69,9 @@ interface CatchUp {
 
 interface SentSnapshot {
   readonly index: number;
-  hasArrived: boolean;
+  arrivedAtMs?: number;
   /** When its receiver could last be reached. */
   reachedAtMs: number;
-}
-
-/** A member that this one could not reach. `index` was committed when that was noticed. */
-interface Absence {
-  readonly member: bigint;
-  readonly index: number;
-  readonly beganAtMs: number;
-  /** After its return, a member has as long to catch up as it was away. */
-  expiresAtMs: number;
 }
 
 const APPENDS_PER_PAGE = 4;
@@ -88,11 +79,6 @@ const READ_MS_MAX = 30_000;
 const LOG_INTERVAL_MS = 10_000;
 /** A catch-up ends if its follower has not responded for this long. */
 const SILENCE_MS_MAX = 10_000;
-/**
- * The entries of this term only add the first members. They do not tell an empty database from a
- * restored one, so a follower that has no others may have the wrong data.
- */
-const BOOTSTRAP_TERM = 1;
 const USUAL_WAL_BYTES = DEFAULT_WAL_OPTIONS.segmentsMax * DEFAULT_WAL_OPTIONS.segmentSizeBytes;
 /** The WAL measures a lag in segments, and always serves the last two. */
 const LAG_BYTES_MIN = 2 * DEFAULT_WAL_OPTIONS.segmentSizeBytes;
@@ -101,7 +87,7 @@ const ENTRY_COST_BYTES = 1024;
 /** Entries that cost less take under a second, so a snapshot would gain little. */
 const COST_BYTES_MIN = 32 * 2 ** 20;
 /** As long as upstream keeps the entries after a snapshot. */
-const SNAPSHOT_ABSENCE_MS_MAX = 30_000;
+const AFTER_SNAPSHOT_MS = 30_000;
 
 export class CatchUps implements CompactedEntries {
   /** This is far less than the queue of a peer's stream, beyond which messages are dropped. */
@@ -110,11 +96,10 @@ export class CatchUps implements CompactedEntries {
   private readonly reads = new Map<bigint, { readonly index: number; readonly beganAtMs: number }>();
   /** For each follower, the index after which the WAL has failed to serve it. */
   private readonly unavailable = new Map<bigint, number>();
-  /** The last snapshot of each follower that has not caught up since. */
+  /** The last snapshot of each follower that has not caught up since, or only just. */
   private readonly snapshots = new Map<bigint, SentSnapshot>();
   /** The largest size of the database in this process, and the commit index when it last shrank. */
   private readonly sizes = { last: 0, peak: 0, shrunkAtIndex: 0 };
-  private absences: Absence[] = [];
 
   /** `quotaBytes` may be Infinity. */
   constructor(
@@ -132,7 +117,7 @@ export class CatchUps implements CompactedEntries {
     const page = catchUp?.page;
     if (page !== undefined && page.index <= index && index < page.end.index)
       return appendOf(page, index, bytesMax);
-    if (index === 0 || this.unavailable.get(follower) === index) return "unavailable";
+    if (this.unavailable.get(follower) === index) return "unavailable";
     const pending = this.reads.get(follower);
     const isLate = pending !== undefined && context.nowMs - pending.beganAtMs > READ_MS_MAX;
     if (pending !== undefined && !isLate) return "reading";
@@ -157,8 +142,7 @@ export class CatchUps implements CompactedEntries {
   private reasonForSnapshot(follower: bigint, index: number): string | undefined {
     const { raft, backend } = this.context;
     if (this.followsSnapshot(follower, index)) return undefined;
-    // It may have returned with its data from before a restore, which only a snapshot repairs.
-    if (!raft.sharesHistoryWith(follower)) return "this member has not exchanged entries with it";
+    if (raft.progressOf(follower)!.match === 0) return "it has acknowledged no entry in this term";
     if (this.quotaShareBytes(index) < LAG_BYTES_MIN) return "the quota is almost used up";
     const applyCostBytes = (raft.committedIndex - index) * ENTRY_COST_BYTES;
     return applyCostBytes > Math.max(backend.size, COST_BYTES_MIN) ? "a snapshot is quicker" : undefined;
@@ -166,17 +150,15 @@ export class CatchUps implements CompactedEntries {
 
   private followsSnapshot(follower: bigint, index: number): boolean {
     const snapshot = this.snapshots.get(follower);
-    return snapshot?.hasArrived === true && index >= snapshot.index;
+    return snapshot?.arrivedAtMs !== undefined && index >= snapshot.index;
   }
 
   onRead(follower: bigint, result: CatchUpResult): void {
-    const { raft, metrics } = this.context;
+    const { raft } = this.context;
     const { index } = this.reads.get(follower)!;
     this.reads.delete(follower);
-    if (result.kind === "failed") metrics.catchUpReadFailures++;
     if (raft.progressOf(follower) === undefined) return;
     if (result.kind !== "entries") this.fallBack(follower, index, result.reason, result.kind === "failed");
-    else if (result.term <= BOOTSTRAP_TERM) this.fallBack(follower, index, "the member is new", false);
     else this.keepPage(follower, { ...result, index });
     raft.resumeAppends(follower);
   }
@@ -184,6 +166,7 @@ export class CatchUps implements CompactedEntries {
   private fallBack(follower: bigint, index: number, reason: string, isFailure: boolean): void {
     this.catchUps.delete(follower);
     this.unavailable.set(follower, index);
+    if (isFailure) this.context.metrics.catchUpReadFailures++;
     this.context.memberLogger.catchUpImpossible(follower, index, reason, isFailure);
   }
 
@@ -209,17 +192,16 @@ export class CatchUps implements CompactedEntries {
    * could fail each time, and the follower would never catch up.
    */
   onSnapshot(follower: bigint, index: number): boolean {
-    const isRepeated = this.snapshots.get(follower)?.hasArrived ?? false;
+    const isRepeated = this.snapshots.get(follower)?.arrivedAtMs !== undefined;
     // A transfer that fails must not hide the earlier one.
-    if (!isRepeated)
-      this.snapshots.set(follower, { index, hasArrived: false, reachedAtMs: this.context.nowMs });
+    if (!isRepeated) this.snapshots.set(follower, { index, reachedAtMs: this.context.nowMs });
     this.catchUps.delete(follower);
     return this.mode === "retain" && !isRepeated;
   }
 
   onSnapshotArrived(follower: bigint): void {
     const snapshot = this.snapshots.get(follower);
-    if (snapshot !== undefined) snapshot.hasArrived = true;
+    if (snapshot !== undefined) snapshot.arrivedAtMs = this.context.nowMs;
   }
 
   /** How a follower of this leader is catching up. Undefined if it is not. */
@@ -230,27 +212,33 @@ export class CatchUps implements CompactedEntries {
 
   onTick(): void {
     const { raft, nowMs, memberLogger } = this.context;
-    const hasCaughtUp = (follower: bigint) =>
-      (raft.progressOf(follower)?.match ?? -1) >= raft.compacted.index;
     for (const [follower, { firstIndex, beganAtMs, page, usedAtMs }] of this.catchUps) {
-      const isDone = hasCaughtUp(follower);
+      const isDone = this.hasCaughtUp(follower);
       if (isDone) memberLogger.caughtUp(follower, page.end.index - firstIndex, nowMs - beganAtMs);
       if (isDone || nowMs - usedAtMs > SILENCE_MS_MAX) this.catchUps.delete(follower);
     }
-    for (const byFollower of [this.unavailable, this.snapshots]) {
+    for (const byFollower of [this.catchUps, this.unavailable]) {
       for (const follower of byFollower.keys())
-        if (raft.progressOf(follower) === undefined || hasCaughtUp(follower)) byFollower.delete(follower);
+        if (raft.progressOf(follower) === undefined || this.hasCaughtUp(follower))
+          byFollower.delete(follower);
     }
     this.expireSnapshots();
     this.trackSize();
-    if (this.mode === "retain") this.trackAbsences();
+  }
+
+  private hasCaughtUp(follower: bigint): boolean {
+    const { raft } = this.context;
+    return (raft.progressOf(follower)?.match ?? -1) >= raft.compacted.index;
   }
 
   private expireSnapshots(): void {
-    const { reachable, nowMs } = this.context;
+    const { raft, reachable, nowMs } = this.context;
     for (const [follower, snapshot] of this.snapshots) {
       if (reachable.has(follower)) snapshot.reachedAtMs = nowMs;
-      else if (nowMs - snapshot.reachedAtMs > SNAPSHOT_ABSENCE_MS_MAX) this.snapshots.delete(follower);
+      const isAbsent = nowMs - snapshot.reachedAtMs > AFTER_SNAPSHOT_MS;
+      const isRecent = nowMs - (snapshot.arrivedAtMs ?? Number.NEGATIVE_INFINITY) <= AFTER_SNAPSHOT_MS;
+      const isDone = !isRecent && this.hasCaughtUp(follower);
+      if (isAbsent || isDone || raft.progressOf(follower) === undefined) this.snapshots.delete(follower);
     }
   }
 
@@ -264,23 +252,15 @@ export class CatchUps implements CompactedEntries {
 
   // ---- keeping the WAL --------------------------------------------------------------------------
 
-  /**
-   * A leader knows what its followers have. Any other member can become the leader before an absent
-   * one returns, so it keeps what was written since it last could reach that one, if it may serve it.
-   */
+  /** Only a leader keeps segments, since no successor would serve an absent member. */
   get retention(): WalRetention {
     if (this.mode !== "retain") return NO_RETENTION;
-    const { raft, backend } = this.context;
-    const members = this.others.flatMap((id) => {
-      if (!raft.sharesHistoryWith(id) && !this.snapshots.has(id)) return [];
-      const match = raft.progressOf(id)?.match ?? 0;
-      const known = Math.max(match, this.snapshots.get(id)?.index ?? 0);
-      const absences = this.absences.filter(({ member }) => member === id);
-      const indexes = known > 0 ? [known] : absences.map(({ index }) => index);
-      return indexes.map((index) => ({
-        index,
-        lagBytesMax: this.lagBytesMax(index, this.snapshots.has(id)),
-      }));
+    const { raft, backend, membership } = this.context;
+    const members = membership.list().flatMap(({ id }) => {
+      const snapshot = this.snapshots.get(id);
+      const index = Math.max(raft.progressOf(id)?.match ?? 0, snapshot?.index ?? 0);
+      if (id === this.context.id || index === 0) return [];
+      return [{ index, lagBytesMax: this.lagBytesMax(index, snapshot !== undefined) }];
     });
     // A defragmentation, and a snapshot from a leader, need space for another database.
     return { members, reservedBytes: backend.size };
@@ -305,24 +285,6 @@ export class CatchUps implements CompactedEntries {
     const { peak, shrunkAtIndex } = this.sizes;
     const size = Math.max(this.context.backend.size, index <= shrunkAtIndex ? peak : 0);
     return (this.quotaBytes - size) / 2;
-  }
-
-  private trackAbsences(): void {
-    const { reachable, raft, nowMs } = this.context;
-    const { others } = this;
-    this.absences = this.absences.filter((it) => nowMs <= it.expiresAtMs && others.includes(it.member));
-    for (const member of others) {
-      const current = this.absences.find((it) => it.member === member && it.expiresAtMs === Infinity);
-      if (current === undefined && !reachable.has(member))
-        this.absences.push({ member, index: raft.committedIndex, beganAtMs: nowMs, expiresAtMs: Infinity });
-      else if (current !== undefined && reachable.has(member))
-        current.expiresAtMs = nowMs + (nowMs - current.beganAtMs);
-    }
-  }
-
-  private get others(): bigint[] {
-    const { membership, id } = this.context;
-    return membership.list().flatMap((member) => (member.id === id ? [] : [member.id]));
   }
 }
 

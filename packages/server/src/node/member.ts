@@ -368,6 +368,11 @@ export class Member implements RaftSink, StateContext {
     return this.publication.done && this.state.snapshots.isRecent;
   }
 
+  /** Whether the member has stored, acknowledged and applied an entry of the current term. */
+  get hasAppliedInTerm(): boolean {
+    return this.state.appliedTerm === this.raft.term;
+  }
+
   get status(): MemberStatus {
     const { raft, state, options } = this;
     return {

@@ -128,7 +128,6 @@ export class RaftDriver {
   /** For each other member, the time and term of its last response to this member as the leader. */
   private readonly respondedAtMs = new Map<bigint, number>();
   private readonly respondedInTerm = new Map<bigint, number>();
-  private readonly replicas = new Set<bigint>();
 
   constructor(start: RaftStart, sink: RaftSink) {
     this.memberId = start.memberId;
@@ -200,14 +199,6 @@ export class RaftDriver {
 
   get committedIndex(): number {
     return this.node.raft.log.committed;
-  }
-
-  /**
-   * Whether this process has replicated entries to the member, or from it. Equal indexes and terms
-   * do not prove a common history, because a restore keeps the IDs and numbers the log anew.
-   */
-  sharesHistoryWith(member: bigint): boolean {
-    return this.replicas.has(member);
   }
 
   /** The entry before the first one in memory. */
@@ -345,23 +336,24 @@ export class RaftDriver {
 
   /** Passes a message on. Messages that no member would send are logged and ignored. */
   step(message: Message): void {
-    const fault = messageError(message, this.memberId);
+    const fault = messageError(message, this.memberId) ?? this.acknowledgementError(message);
     if (fault !== undefined)
       return this.sink.raftLogger.warn(`ignored a message from ${message.from.toString(16)}: ${fault}`);
     if (message.type === MessageType.Prop) return this.sink.onForwarded(message.entries, message.term);
     this.recordResponse(message);
-    const { from } = message;
     const committedBefore = this.committedIndex;
-    const progress = message.type === MessageType.AppResp ? this.progressOf(from) : undefined;
-    const matchBefore = progress?.match ?? 0;
     this.node.step(message);
-    // A first acknowledgement may only report the follower's commit index, of whichever history.
-    if (matchBefore > 0 && progress!.match > matchBefore) this.replicas.add(from);
-    if (from !== this.leader) return;
+    if (message.from !== this.leader) return;
+    this.pace.onLeaderHeard(this.sink.nowMs - this.leaderHeardAtMs);
     this.leaderHeardAtMs = this.sink.nowMs;
-    if (message.type !== MessageType.App) return;
-    if (this.committedIndex > committedBefore) this.replicas.add(from);
-    this.pace.onAppend(message, committedBefore, this.committedIndex);
+    if (message.type === MessageType.App) this.pace.onAppend(message, committedBefore, this.committedIndex);
+  }
+
+  /** A member with data from before a restore reports its commit index, which must not count. */
+  private acknowledgementError({ type, term, reject, index }: Message): string | undefined {
+    if (type !== MessageType.AppResp || reject || !this.leadsIn(term)) return undefined;
+    const isBeyondLog = index > this.node.raft.log.lastIndex();
+    return isBeyondLog ? `it acknowledges entry ${index}, which this leader does not have` : undefined;
   }
 
   private recordResponse({ type, term, from }: Message): void {

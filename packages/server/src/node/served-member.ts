@@ -38,6 +38,7 @@ type ForHost =
   | "slow"
   | "isLeader"
   | "isPublished"
+  | "hasAppliedInTerm"
   | "raftStatus"
   | "successor"
   | "pendingProposals"

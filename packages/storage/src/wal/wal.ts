@@ -360,8 +360,7 @@ export class Wal {
     if (segmentsMax === 0) return [];
     const listed = listSegments(disk, directory);
     const excess = Math.max(0, listed.length - segmentsMax);
-    // A follower notices an absence only after some time, so the segments that it had then stay too.
-    const retained = Math.max(0, firstRetained(listed, retention, segmentSizeBytes) - segmentsMax + 1);
+    const retained = firstRetained(listed, retention, segmentSizeBytes);
     this.isRetaining =
       retained < excess &&
       disk.availableBytes(directory) >= retention.reservedBytes + segmentsMax * segmentSizeBytes;
