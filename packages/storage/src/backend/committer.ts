@@ -215,7 +215,12 @@ export class Committer {
   private advance(defragmentation: Defragmentation): void {
     let isWhole = false;
     this.unlessDiskFails(() => {
-      isWhole = defragmentation.advance(rootOf(this.current.database, this.fileNumber));
+      const { disk, path, current } = this;
+      const isCopied = defragmentation.advance(rootOf(current.database, this.fileNumber));
+      // A member has no lock while it installs a leader's snapshot, so a tool can hold the former file.
+      if (isCopied && disk.exists(path) && !current.database.isLocked)
+        throw new DiskError("EBUSY", path, `${path} was replaced by another process`);
+      isWhole = isCopied;
     });
     if (!isWhole) return;
     this.current = move(this.disk, this.path, this.current, defragmentation);

@@ -1,10 +1,13 @@
 /** Defragmentation while commits and reads go on, with power failures and with a full disk. */
 
 import assert from "node:assert/strict";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { test } from "node:test";
 import { SeededRandom, utf8Bytes } from "@etcd-ts/base";
 import { checkDatabase, decodeMeta, type Meta } from "../bbolt/index.ts";
 import { DiskError } from "../disk/disk.ts";
+import { RealDisk } from "../disk/real-disk.ts";
 import { FaultyDisk } from "../testing/faulty-disk.ts";
 import { type BackendView, MISS } from "./backend-types.ts";
 import { Committer } from "./committer.ts";
@@ -358,4 +361,19 @@ test("a startup defragmentation runs first, if it frees enough space", () => {
   after.storage.work();
   after.check();
   after.storage.close();
+});
+
+test("a defragmentation does not overwrite a database that another process has installed meanwhile", (t) => {
+  const directory = mkdtempSync(`${tmpdir()}/defragmentation-`);
+  t.after(() => rmSync(directory, { recursive: true }));
+  const [disk, path, received] = [new RealDisk(), `${directory}/db`, `${directory}/received`];
+  const tool = Committer.open(disk, path, { sync: false })!;
+  tool.defragment();
+  writeFileSync(received, "newer");
+  disk.rename(received, path);
+  while (tool.work());
+  tool.close();
+  assert.deepEqual(tool.takeDefragmentationEnd(), { failure: `${path} was replaced by another process` });
+  assert.deepEqual(disk.list(directory), ["db"]);
+  assert.equal(readFileSync(path, "utf8"), "newer");
 });
