@@ -12,6 +12,7 @@ import { Await, Bar, Card, Empty, KeyLink, keyHref, Table } from "../ui/elements
 import { clock, keyCount, number, t } from "../ui/locale.ts";
 import { href, route } from "../ui/route.ts";
 import { useLoad, useNow } from "../ui/use-load.ts";
+import { isSecret } from "../value/secret.ts";
 
 type Lease = Awaited<ReturnType<typeof readLease>>;
 
@@ -67,7 +68,7 @@ export function LeasesView() {
                           <a class="mono" href={keyHref(keyString(key))}>
                             {lease.toString(16)}
                           </a>{" "}
-                          {shortKey(keyString(value.subarray(0, 60)))}
+                          {!isSecret(keyString(key), value) && shortKey(keyString(value.subarray(0, 60)))}
                         </div>
                       ));
                       return (

@@ -331,17 +331,17 @@ export const AVAILABILITY_RULES = {
     const skewMs = ahead.minMs - behind.maxMs;
     if (skewMs <= 1000) return notExamined(cluster);
     return {
-        severity: "warning",
-        title: t("The members' clocks differ", "各成员的时钟不一致"),
-        evidence: t(
-          `${ahead.name} is about ${duration(skewMs)} ahead of ${behind.name}.`,
-          `${ahead.name} 比 ${behind.name} 快约 ${duration(skewMs)}。`,
-        ),
-        consequence: t(
-          "Members disagree about the expiry of certificates and JWTs, and their logs do not line up.",
-          "各成员对证书和 JWT 是否过期的判断会不一致，日志的时间也对不上。",
-        ),
-        fix: [t("On each host:", "在每台主机上运行："), "timedatectl set-ntp true"],
-      };
+      severity: "warning",
+      title: t("The members' clocks differ", "各成员的时钟不一致"),
+      evidence: t(
+        `${ahead.name} is about ${duration(skewMs)} ahead of ${behind.name}.`,
+        `${ahead.name} 比 ${behind.name} 快约 ${duration(skewMs)}。`,
+      ),
+      consequence: t(
+        "Members disagree about the expiry of certificates and JWTs, and their logs do not line up.",
+        "各成员对证书和 JWT 是否过期的判断会不一致，日志的时间也对不上。",
+      ),
+      fix: [t("On each host:", "在每台主机上运行："), "timedatectl set-ntp true"],
+    };
   },
 } satisfies Record<string, Rule>;

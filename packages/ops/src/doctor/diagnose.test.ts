@@ -280,7 +280,13 @@ test("the guide lists every finding", () => {
 test("a fix that blocks a member waits for it, and warns if the quorum needs it", () => {
   const cluster = `etcd_mvcc_db_total_size_in_bytes 1e9\n${peers("known", "2", "3")}`;
   assert.match(fixOf("fragmented", cluster + peers("active", "2")), /^# Caution.* defrag --command-timeout/s);
-  assert.doesNotMatch(fixOf("fragmented", cluster + peers("active", "2", "3")), /Caution/);
+  assert.match(fixOf("fragmented", cluster + peers("active", "2", "3")), /^# Caution/, "not examined");
+  const endpoints = ["1", "2", "3"].map((id) => {
+    const sample = { id, atMs: NOW_MS, metrics: Metrics.parse(`etcd_server_has_leader 1\n${cluster}`) };
+    return { endpoint: id, before: sample, after: sample, probes: [] };
+  });
+  const { fix } = examine({ endpoints }).find(({ id }) => id === "fragmented")!;
+  assert.doesNotMatch(fix.join(), /Caution/);
 });
 
 test("a report in Chinese has the same findings and commands, and no English prose", () => {

@@ -187,24 +187,24 @@ export const STORAGE_RULES = {
     const quotas = known.map(({ now }) => Math.max(now.quotaBytes, -1));
     if (new Set(quotas).size === 1) return notExamined(cluster);
     return {
-        severity: "warning",
-        title: t("The members have different quotas", "各成员的配额不一致"),
-        evidence: clauses(
-          known.map(({ name }, i) =>
-            quotas[i]! < 0
-              ? t(`${name} has none`, `${name} 没有配额`)
-              : t(`${name} has ${quotas[i]} bytes`, `${name} 为 ${quotas[i]} 字节`),
-          ),
+      severity: "warning",
+      title: t("The members have different quotas", "各成员的配额不一致"),
+      evidence: clauses(
+        known.map(({ name }, i) =>
+          quotas[i]! < 0
+            ? t(`${name} has none`, `${name} 没有配额`)
+            : t(`${name} has ${quotas[i]} bytes`, `${name} 为 ${quotas[i]} 字节`),
         ),
-        consequence: t(
-          "The member with the smallest quota stops puts on all members.",
-          "配额最小的成员一旦写满，所有成员都无法再写入键值。",
-        ),
-        fix: [
-          t("Restart one member at a time with:", "使用以下参数逐个重启成员："),
-          `etcd --quota-backend-bytes=${Math.max(...quotas)}`,
-        ],
-      };
+      ),
+      consequence: t(
+        "The member with the smallest quota stops puts on all members.",
+        "配额最小的成员一旦写满，所有成员都无法再写入键值。",
+      ),
+      fix: [
+        t("Restart one member at a time with:", "使用以下参数逐个重启成员："),
+        `etcd --quota-backend-bytes=${Math.max(...quotas)}`,
+      ],
+    };
   },
 
   fragmented: eachMember((member) => {
