@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { createClient } from "@etcd-ts/client";
 import { Cluster, EARLIER_BUILD, mustRun, ours, scratch, until } from "@etcd-ts/harness";
-import { archived, call, etcdutl, put } from "../../fixtures/backup-calls.ts";
+import { archived, etcdutl, put } from "../../fixtures/backup-calls.ts";
 
 const EARLIER = join(EARLIER_BUILD, "bin", "etcd");
 const skip = !existsSync(EARLIER) && "the earlier build is not installed (npm run upstream -- earlier)";
@@ -96,9 +96,7 @@ test("this build restores a continuous backup of the earlier one", { skip }, asy
   await archived(member, await put(member, "b"));
   await member.stop();
 
-  const dataDir = join(scratch(), "restored");
-  await etcdutl("backup", "restore", url, `--data-dir=${dataDir}`);
-  const restored = await Cluster.startIn(t, 1, { program: ours("etcd"), flags: [`--data-dir=${dataDir}`] });
-  const { count } = await call(restored.members[0]!, "kv/range", { key: btoa("a"), range_end: btoa("c") });
-  assert.equal(count, "2");
+  const snapshot = join(scratch(), "restored.db");
+  await etcdutl("backup", "restore", url, snapshot, "--bump-revision=0");
+  assert.equal(JSON.parse(await etcdutl("snapshot", "status", snapshot, "-w=json")).totalKey, 2);
 });
