@@ -9,7 +9,7 @@
  *
  * The default FILE is docs/bench/large-cluster.jsonl. Runs with different loads are rejected.
  */
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { ROOT } from "@etcd-ts/harness";
 import { fail, log, readFlags } from "../../command.ts";
@@ -39,6 +39,7 @@ if (loads.length !== 1) fail(`the runs must have one load, but have ${loads.leng
 
 const sizes = [...new Set(runs.map((run) => run.options.nodes))].sort((a, b) => a - b);
 const allPoints = runs.flatMap((run) => pointOf(run) ?? []);
+if (allPoints.length === 0) fail(`no run has the phases ${phases.join(", ")}`);
 const notes = [
   loads[0]!,
   `The worst of the phases ${phases.join(", ")}. A hollow point does not hold. "≥" marks a run that was stopped.`,
@@ -68,6 +69,7 @@ writeChart(
 );
 
 function readRuns(files: string[]) {
+  for (const file of files) if (!existsSync(file)) fail(`${file} is missing`);
   const latest = new Map<string, RunResult>();
   for (const line of files.flatMap((file) => readFileSync(file, "utf8").split("\n"))) {
     if (!line.startsWith("{")) continue;

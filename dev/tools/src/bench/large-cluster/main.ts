@@ -24,6 +24,9 @@
  *     --results FILE           each run's JSON is appended (docs/bench/large-cluster.jsonl)
  *     --no-write               appends nothing
  *
+ * "load" creates the objects, and "watches" checks the events at the end; neither is judged by its
+ * latency. "generator" is the load's own cores, and "anon MB" a member's peak anonymous memory.
+ *
  * The first steady phase lasts until the first compaction, for the period plus the retained time.
  * "list" reads everything in pages, and "stream" by RangeStream if the server has it. "restart"
  * kills a member, and holds if it returns without having lost a write. With several members, a cell

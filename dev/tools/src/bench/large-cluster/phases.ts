@@ -97,6 +97,7 @@ const POLL_MS = 100;
 const AFTERMATH_MS = 1000;
 /** A shorter phase could have no writes to judge. */
 const STEADY_MS_MIN = 1000;
+const CPU_SECONDS_MIN = 0.1;
 const MEGABYTE = 2 ** 20;
 
 export async function measureRun(
@@ -376,9 +377,11 @@ interface Sample {
 function usageBetween(before: Counters | undefined, after: Counters | undefined, seconds: number) {
   if (after === undefined) return { cores: null, mainThreadCores: null, readMb: null, diskReadMb: null };
   const growth = (name: keyof Counters) => after[name] - (before?.pid === after.pid ? before[name] : 0);
+  // The kernel counts CPU time in ticks of 10 ms.
+  const cores = (name: keyof Counters) => (seconds < CPU_SECONDS_MIN ? null : growth(name) / seconds);
   return {
-    cores: growth("cpuSeconds") / seconds,
-    mainThreadCores: growth("mainThreadSeconds") / seconds,
+    cores: cores("cpuSeconds"),
+    mainThreadCores: cores("mainThreadSeconds"),
     readMb: megabytes(growth("readBytes")),
     diskReadMb: megabytes(growth("diskReadBytes")),
   };
