@@ -12,7 +12,7 @@ function leaderOf(quotaBytes = 8 * GIGABYTE, isSeen = true) {
   const raft = {
     committedIndex: 50,
     compacted: { index: 5000, term: 2 },
-    progressOf: () => ({ match: isSeen ? 100 : 0 }),
+    progressOf: () => ({ match: isSeen ? 100 : 0, recentActive: link.isUp }),
   };
   const backend = { size: GIGABYTE };
   const link = { isUp: isSeen };
@@ -23,7 +23,6 @@ function leaderOf(quotaBytes = 8 * GIGABYTE, isSeen = true) {
     metrics: { catchUpReadFailures: 0 },
     memberLogger: new MemberLogger(SILENT_LOGGER, 1n, 1n),
     membership: { list: () => [{ id: FOLLOWER }] },
-    reachable: { has: () => link.isUp },
     backend,
     raft,
   };

@@ -23,7 +23,6 @@ import {
 } from "@etcd-ts/storage";
 import type { MemberLogger } from "../log/member-logger.ts";
 import type { MemberRecord } from "../membership/member-record.ts";
-import type { ReachableMembers } from "./reachable-members.ts";
 
 /**
  * - `off`: a follower that lags behind the log in memory gets a snapshot, as upstream.
@@ -46,7 +45,6 @@ export interface CatchUpContext {
   readonly metrics: { catchUpReadFailures: number };
   readonly backend: { readonly size: number };
   readonly membership: { list(): readonly MemberRecord[] };
-  readonly reachable: ReachableMembers;
   readonly raft: {
     readonly committedIndex: number;
     readonly compacted: WalPosition;
@@ -70,7 +68,7 @@ interface CatchUp {
 interface SentSnapshot {
   readonly index: number;
   arrivedAtMs?: number;
-  /** When its receiver could last be reached. */
+  /** When its receiver last responded. */
   reachedAtMs: number;
 }
 
@@ -232,9 +230,9 @@ export class CatchUps implements CompactedEntries {
   }
 
   private expireSnapshots(): void {
-    const { raft, reachable, nowMs } = this.context;
+    const { raft, nowMs } = this.context;
     for (const [follower, snapshot] of this.snapshots) {
-      if (reachable.has(follower)) snapshot.reachedAtMs = nowMs;
+      if (raft.progressOf(follower)?.recentActive) snapshot.reachedAtMs = nowMs;
       const isAbsent = nowMs - snapshot.reachedAtMs > AFTER_SNAPSHOT_MS;
       const isRecent = nowMs - (snapshot.arrivedAtMs ?? Number.NEGATIVE_INFINITY) <= AFTER_SNAPSHOT_MS;
       const isDone = !isRecent && this.hasCaughtUp(follower);

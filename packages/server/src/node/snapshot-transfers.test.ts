@@ -98,6 +98,13 @@ test("the log keeps the entries after a snapshot during its transfer, and for 30
   assert.equal(fixture.transfers.neededIndex, Number.POSITIVE_INFINITY);
 });
 
+test("the log keeps nothing for a snapshot that has failed", () => {
+  const fixture = new Fixture();
+  fixture.invoke(2n, 50);
+  fixture.transfers.onEnd(2n, true);
+  assert.deepEqual([fixture.transfers.neededIndex, fixture.pinned], [Number.POSITIVE_INFINITY, 0]);
+});
+
 test("the log keeps nothing for a snapshot whose later entries the WAL serves", () => {
   const fixture = new Fixture();
   fixture.invoke(2n, 50, true);

@@ -48,12 +48,14 @@ export class SnapshotTransfers {
   }
 
   /** Called when the snapshot has arrived or failed. */
-  onEnd(to: bigint): void {
+  onEnd(to: bigint, hasFailed = false): void {
     const transfer = this.byMember.get(to);
     if (transfer === undefined) return;
     transfer.pinned?.root.release();
     transfer.pinned = undefined;
     transfer.endedAtMs = this.context.nowMs;
+    // Otherwise a series of failures would keep the log from ever being trimmed.
+    if (hasFailed) this.byMember.delete(to);
   }
 
   /** The log must keep the entries after this index. Infinity if no snapshot needs any. */

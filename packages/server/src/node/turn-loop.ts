@@ -70,7 +70,7 @@ export class TurnLoop {
       case "peer-response":
         return this.after(() => member.peerCalls.onResponse(event.job, event.response));
       case "snapshot-sent":
-        member.transfers.onEnd(event.to);
+        member.transfers.onEnd(event.to, event.failed);
         if (!event.failed) member.catchUps.onSnapshotArrived(event.to);
         return this.after(() => raft.reportSnapshot(event.to, event.failed));
       case "database-received":
