@@ -93,7 +93,10 @@ function functionsOf(objects: readonly Manifest[]): string {
 
 /** The guide's `kubectl exec` command that contains `text`. */
 function guide(text: string): string {
-  const command = fromGuide(text).replace("exec etcd-0 -- ", "").replace("URL", "/var/lib/backup/etcd");
+  const command = fromGuide(text)
+    .replace("exec etcd-0 -- ", "")
+    .replace("URL", "/var/lib/backup/etcd")
+    .replace("POD", "etcd-2");
   // The default endpoint, 127.0.0.1, is the member only where each pod has its own network.
   const endpoint = `--endpoints=etcd-0.etcd.ns.svc:2379 ${LONG_TIMEOUTS.join(" ")}`;
   return `in_pod ${command.replace(/^etcdctl/, `$& ${endpoint}`)}`;
@@ -122,7 +125,7 @@ test("without a backup, a pod that has lost its volume starts only as a new memb
     # The hook of an upgrade waits for this pod.
     rollout > rollout.log & rollout=$!; wait_for "waiting for etcd-2" rollout.log
 
-    ${guide("member replace etcd-2")} --stable-time=1s > replace.log &
+    ${guide("member replace POD")} --stable-time=1s > replace.log &
     replace=$!; wait_for ETCD_INITIAL_CLUSTER_STATE replace.log
     start 2; wait $replace; wait $rollout; ready 2
     [[ $(pod=2 ctl get key --print-value-only) == 1 ]]
@@ -236,7 +239,7 @@ test("three members grow to five despite an interruption and two lost volumes", 
     start 0 1; for i in 2 3 4; do fails $i "member count is unequal"; done
     ready 0 1; voters 3; retry ctl put key 2
 
-    ${guide("member replace etcd-2")} --stable-time=1s > replace.log &
+    ${guide("member replace POD")} --stable-time=1s > replace.log &
     replace=$!; wait_for ETCD_INITIAL_CLUSTER_STATE replace.log
     ${add("etcd-4")}
     start 2 3 4; wait $replace; hooks; voters 3
