@@ -218,7 +218,7 @@ export class Committer {
       const { disk, path, current } = this;
       const isCopied = defragmentation.advance(rootOf(current.database, this.fileNumber));
       // A member has no lock while it installs a leader's snapshot, so a tool can hold the former file.
-      if (isCopied && disk.exists(path) && !current.database.isLocked)
+      if (isCopied && disk.exists(path) && !current.file.file.hasItsName())
         throw new DiskError("EBUSY", path, `${path} was replaced by another process`);
       isWhole = isCopied;
     });

@@ -368,6 +368,11 @@ test("a defragmentation does not overwrite a database that another process has i
   t.after(() => rmSync(directory, { recursive: true }));
   const [disk, path, received] = [new RealDisk(), `${directory}/db`, `${directory}/received`];
   const tool = Committer.open(disk, path, { sync: false })!;
+  for (let i = 0; i < 2; i++) {
+    tool.defragment();
+    while (tool.work());
+    assert.ok("moved" in tool.takeDefragmentationEnd()!);
+  }
   tool.defragment();
   writeFileSync(received, "newer");
   disk.rename(received, path);

@@ -212,6 +212,7 @@ function metaFirst(file: DiskFile): DiskFile {
     sync: () => file.sync(),
     size: () => file.size(),
     tryLock: (kind) => file.tryLock(kind),
+    hasItsName: () => file.hasItsName(),
     close: () => file.close(),
   };
 }

@@ -226,11 +226,6 @@ export class Database {
   }
 
   /** Closes the file and releases its lock. Uncommitted operations are lost. */
-  /** False if another process has replaced the file, so that its lock keeps nobody out. */
-  get isLocked(): boolean {
-    return this.file.tryLock("flock-exclusive");
-  }
-
   close(): void {
     if (this.state !== "closed") this.file.close();
     this.state = "closed";

@@ -55,6 +55,8 @@ export interface DiskFile {
   size(): number;
   /** Returns false if another process has the lock. `close` releases it. */
   tryLock(kind: LockKind): boolean;
+  /** Whether the path by which the file was opened still names it. */
+  hasItsName(): boolean;
   close(): void;
 }
 

@@ -186,7 +186,7 @@ export class RealFile implements DiskFile {
     return descriptor;
   }
 
-  private hasItsName(): boolean {
+  hasItsName(): boolean {
     const named = fs.statSync(this.path, { throwIfNoEntry: false });
     const own = fs.fstatSync(this.descriptor);
     return named !== undefined && named.ino === own.ino && named.dev === own.dev;

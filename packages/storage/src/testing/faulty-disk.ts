@@ -83,7 +83,8 @@ export class FaultyDisk implements Disk {
     } else if (mode === "create" && inode.length > 0) {
       this.truncate(inode, 0);
     }
-    return new OpenFile(this.host, path, inode, !mode.startsWith("read"), this.epoch);
+    const hasItsName = () => this.find(path) === inode;
+    return new OpenFile(this.host, path, inode, !mode.startsWith("read"), this.epoch, hasItsName);
   }
 
   rename(from: string, to: string): void {
@@ -383,6 +384,7 @@ export class OpenFile implements DiskFile {
     private readonly inode: Inode,
     private readonly writable: boolean,
     private readonly epoch: number,
+    readonly hasItsName: () => boolean,
   ) {}
 
   read(target: Uint8Array, offset: number, length: number, position: number): number {
