@@ -200,6 +200,8 @@ class Soak {
     await Promise.all([this.backUp(), pauseWhenLong()]);
     await this.compact();
     load.resume();
+    // At a compaction's revision, a member returns that compaction's hash, which a backup does not have.
+    await until(() => load.historyRevisions > 0);
   }
 
   /** Upstream's tool hashes the backup, which also gives a single member a second opinion. */
