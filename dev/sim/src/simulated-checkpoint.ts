@@ -136,8 +136,11 @@ export function mustBeAlike(quick: RestoredState, full: RestoredState): void {
 function described({ store, lessor }: RestoredState): unknown {
   const { currentRevision, compactRevision, quiescentIndex } = store;
   const leases = [...lessor.list()].flat().map((id) => [id, [...lessor.keysOf(id)].sort()]);
-  // Undefined while a compaction is running, which the start has continued.
-  const contents = quiescentIndex && (contentsOf(quiescentIndex.index) as object);
+  // A checkpoint still has what an interrupted compaction has removed, until that starts again.
+  const isPending =
+    quiescentIndex !== undefined && quiescentIndex.scheduledMark > quiescentIndex.finishedMark;
+  const contents =
+    quiescentIndex && (contentsOf(quiescentIndex.index, isPending ? compactRevision : 0) as object);
   // After a restore's bump, no record has the newest revision. No read can be below the compaction.
   const newest = quiescentIndex && Math.max(quiescentIndex.index.newestRevision, compactRevision);
   return { contents: { ...contents, newest }, currentRevision, compactRevision, leases };

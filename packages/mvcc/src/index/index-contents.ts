@@ -6,25 +6,32 @@ import type { KeyIndex } from "./key-index.ts";
 import { LIVE } from "./key-slots.ts";
 import { slotOf } from "./tree-nodes.ts";
 
-/** All that can be read from an index, except values. */
-export function contentsOf(index: KeyIndex): unknown {
+/** All that can be read from an index, except values and what `pendingCompaction` will remove. */
+export function contentsOf(index: KeyIndex, pendingCompaction = 0): unknown {
   const keys: unknown[] = [];
   const cursor = new KeyCursor(index.tree);
   cursor.seek(new Uint8Array(0), undefined, false);
   do {
-    for (; cursor.entry < cursor.end; cursor.entry++)
-      keys.push(keyContents(index, slotOf(cursor.words[cursor.slots + cursor.entry] as number)));
+    for (; cursor.entry < cursor.end; cursor.entry++) {
+      const slot = slotOf(cursor.words[cursor.slots + cursor.entry] as number);
+      const isLive = (index.slots.flags(slot) & LIVE) !== 0;
+      if (isLive || index.slots.mod(slot) > pendingCompaction)
+        keys.push(keyContents(index, slot, pendingCompaction));
+    }
   } while (cursor.nextLeaf());
-  return { keys, generations: generationsOf(index), newest: index.newestRevision, live: index.tree.live };
+  const generations = generationsOf(index, pendingCompaction);
+  return { keys, generations, newest: index.newestRevision, live: index.tree.live };
 }
 
-function keyContents(index: KeyIndex, slot: number): unknown {
+function keyContents(index: KeyIndex, slot: number, pendingCompaction: number): unknown {
   const { slots, history } = index;
   const isLive = (slots.flags(slot) & LIVE) !== 0;
   const older: unknown[] = [];
   for (let i = 0; i < history.count(slot); i++) {
     history.read(slot, i);
     const { main, sub, tombstone, create, version } = history;
+    if (main <= pendingCompaction) older.length = 0;
+    if (main <= pendingCompaction && (tombstone || slots.mod(slot) <= pendingCompaction)) continue;
     older.push(tombstone ? [main, sub, "deleted"] : [main, sub, create, version]);
   }
   const newest = [slots.mod(slot), slots.sub(slot)];
@@ -38,10 +45,10 @@ function keyContents(index: KeyIndex, slot: number): unknown {
   };
 }
 
-function generationsOf(index: KeyIndex): string[] {
+function generationsOf(index: KeyIndex, after: number): string[] {
   const { generations } = index;
   const entries: string[] = [];
-  for (let position = generations.positionAfter(-1); position < generations.end; position++) {
+  for (let position = generations.positionAfter(after); position < generations.end; position++) {
     const entry = generations.entryAt(position);
     const key = keyString(index.records.key(slotOf(entry)));
     entries.push(`${generations.revisionAt(position)} ${entry < 0 ? "died" : "born"} ${key}`);
