@@ -32,7 +32,7 @@ const CATCHES: Record<MemberBug, Catch> = {
   "stop-forgets-commits": { words: /its stop has not ended/, seed: 3 },
   "meta-before-data": { words: DAMAGED_DATABASE, seed: 2 },
   "early-page-reuse": { words: /a page enters the cache twice/, seed: 1 },
-  "page-reused-at-once": { words: DAMAGED_DATABASE, seed: 2 },
+  "page-reused-at-once": { words: /its checksum differs from the one in its parent/, seed: 2 },
   "batch-inside-entry": { words: LOST_WRITE, seed: 3 },
   "snapshot-before-commit": { words: /failed to recover v3 backend from snapshot/, seed: 1 },
   "directory-sync-skipped": { words: LOST_WRITE, seed: 4 },
