@@ -82,3 +82,6 @@ export const LOG_BYTES_RETAINED = Number.POSITIVE_INFINITY;
  * size.
  */
 export const BYTES_UNCOMMITTED = 256 * MIB;
+
+/** For how long a leader serves the entries that follow a snapshot, as upstream does. */
+export const AFTER_SNAPSHOT_MS = 30_000;

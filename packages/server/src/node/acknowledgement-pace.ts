@@ -8,11 +8,10 @@
  */
 
 import { type Message, MessageType } from "@etcd-ts/proto";
+import { AFTER_SNAPSHOT_MS } from "../limits.ts";
 
 /** The memory of an entry besides its data. */
 const ENTRY_OVERHEAD_BYTES = 256;
-/** An upstream leader keeps the entries after a snapshot for this long. */
-const EXEMPT_SILENCE_MS_MAX = 30_000;
 
 export class AcknowledgementPace {
   /** The unapplied appends that were committed when they arrived. `index` is their last entry's. */
@@ -50,7 +49,7 @@ export class AcknowledgementPace {
 
   /** After a long silence, the leader can have far more to send than followed the snapshot. */
   onLeaderHeard(silenceMs: number): void {
-    if (silenceMs > EXEMPT_SILENCE_MS_MAX) this.exemptUntilIndex = 0;
+    if (silenceMs > AFTER_SNAPSHOT_MS) this.exemptUntilIndex = 0;
   }
 
   /** Returns false if the response is to be sent now. */

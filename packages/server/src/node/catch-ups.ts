@@ -21,6 +21,7 @@ import {
   type WalPosition,
   type WalRetention,
 } from "@etcd-ts/storage";
+import { AFTER_SNAPSHOT_MS } from "../limits.ts";
 import type { MemberLogger } from "../log/member-logger.ts";
 import type { MemberRecord } from "../membership/member-record.ts";
 
@@ -84,8 +85,6 @@ const LAG_BYTES_MIN = 2 * DEFAULT_WAL_OPTIONS.segmentSizeBytes;
 const ENTRY_COST_BYTES = 1024;
 /** Entries that cost less take under a second, so a snapshot would gain little. */
 const COST_BYTES_MIN = 32 * 2 ** 20;
-/** As long as upstream keeps the entries after a snapshot. */
-const AFTER_SNAPSHOT_MS = 30_000;
 
 export class CatchUps implements CompactedEntries {
   /** This is far less than the queue of a peer's stream, beyond which messages are dropped. */

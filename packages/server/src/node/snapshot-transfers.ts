@@ -6,11 +6,9 @@
 
 import { assert } from "@etcd-ts/base";
 import type { Message } from "@etcd-ts/proto";
+import { AFTER_SNAPSHOT_MS } from "../limits.ts";
 import type { SnapshotToSend } from "./events.ts";
 import { type PinnedState, type StateMachine, snapshotOf } from "./state-machine.ts";
-
-/** How long the log keeps the entries after a snapshot has been sent. */
-const CATCH_UP_MS = 30_000;
 
 export interface TransfersContext {
   readonly state: StateMachine;
@@ -62,7 +60,7 @@ export class SnapshotTransfers {
   get neededIndex(): number {
     let needed = Number.POSITIVE_INFINITY;
     for (const [to, { keptIndex, endedAtMs }] of this.byMember) {
-      if (this.context.nowMs - endedAtMs > CATCH_UP_MS) this.byMember.delete(to);
+      if (this.context.nowMs - endedAtMs > AFTER_SNAPSHOT_MS) this.byMember.delete(to);
       else needed = Math.min(needed, keptIndex);
     }
     return needed;
