@@ -1,8 +1,9 @@
 /** Rules about who is up, who leads, and whether the members are configured alike. */
 
 import { shellWord } from "@etcd-ts/base";
-import { clauses, sentences, t, verbatim } from "../text.ts";
+import { clauses, sentences, type Text, t, verbatim } from "../text.ts";
 import {
+  type ClusterView,
   duration,
   eachMember,
   NO_LEADER,
@@ -15,6 +16,21 @@ import {
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
+
+/** What the loss of a voter means for the cluster. */
+function toleranceOf({ failuresTolerated: spare, unexaminedVoters }: ClusterView): Text {
+  if (spare < 0) return t("The quorum is lost.", "在线的成员已达不到法定人数。");
+  if (unexaminedVoters.length > 0) {
+    const names = namesOf(unexaminedVoters);
+    return t(
+      `The number of further failures tolerated is unknown without an examination of ${names.en}.`,
+      `未能检查 ${names.zh}，因此无法确定集群还能容忍几个成员故障。`,
+    );
+  }
+  return spare === 0
+    ? t("One more failure stops the cluster.", "再有一个成员故障，集群就会停止服务。")
+    : t(`Further failures tolerated: ${spare}.`, `集群还能容忍 ${spare} 个成员故障。`);
+}
 
 export const AVAILABILITY_RULES = {
   "endpoint-unreachable": (cluster) =>
@@ -127,12 +143,6 @@ export const AVAILABILITY_RULES = {
         ...(failure ? [t(`${failure.endpoint} does not respond.`, `${failure.endpoint} 没有响应。`)] : []),
         t("No peer reports a connection to it.", "没有任何成员与它保持连接。"),
       );
-      const effect =
-        spare < 0
-          ? t("The quorum is lost.", "在线的成员已达不到法定人数。")
-          : spare === 0
-            ? t("One more failure stops the cluster.", "再有一个成员故障，集群就会停止服务。")
-            : t(`Further failures tolerated: ${spare}.`, `集群还能容忍 ${spare} 个成员故障。`);
       return {
         severity: isVoter && spare <= 0 ? "critical" : "warning",
         member: member.name,
@@ -141,7 +151,7 @@ export const AVAILABILITY_RULES = {
           ? t("It was added, but has never started.", "它已被添加到集群，但从未启动过。")
           : contact,
         consequence: isVoter
-          ? effect
+          ? toleranceOf(cluster)
           : t(
               "The learner falls behind, and cannot be promoted.",
               "该学习者会越来越落后，无法提升为投票成员。",

@@ -91,9 +91,13 @@ export class ClusterView {
     const hasLeader = this.live.some(({ now }) => now.hasLeader);
     const examined = this.voters.flatMap(({ id }) => this.find(id) ?? []);
     const working = examined.filter((voter) => isWorking(this.conditionOf(voter)));
-    const unknown = this.voters.filter((voter) => !this.find(voter.id) && !this.isDown(voter));
-    if (!hasLeader || working.length + unknown.length < this.quorum) return -1;
+    if (!hasLeader || working.length + this.unexaminedVoters.length < this.quorum) return -1;
     return Math.max(working.length - this.quorum, 0);
+  }
+
+  /** The voters that a peer is connected to, but that the observer did not reach. */
+  get unexaminedVoters(): MemberView[] {
+    return this.voters.filter((voter) => !this.find(voter.id) && !this.isDown(voter));
   }
 
   /** Only work that the member already had at the first sample can show a stall. */

@@ -121,6 +121,16 @@ test("a member that only its peers reach neither adds a tolerated failure nor pa
   assert.equal(reportOf({ endpoints: endpoints.slice(1) }).failuresTolerated, 0);
 });
 
+test("with one member down and another not examined, the doctor does not claim that a quorum exists", () => {
+  const text = `etcd_server_has_leader 1\n${peers("known", "2")}${peers("known", "3")}${peers("active", "2")}`;
+  const sample = { id: "1", atMs: NOW_MS, metrics: Metrics.parse(text) };
+  const findings = examine({ endpoints: [{ endpoint: "1", before: sample, after: sample, probes: [] }] });
+  assert.equal(
+    findings.find(({ id }) => id === "member-down")?.consequence,
+    "The number of further failures tolerated is unknown without an examination of 2.",
+  );
+});
+
 test("members differ if their releases or commits do, or if one runs upstream", () => {
   const build = (release: string, commit: string) =>
     `etcd_server_build_info{commit="${commit}",release="${release}"} 1`;
