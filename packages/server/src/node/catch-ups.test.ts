@@ -12,10 +12,10 @@ function leaderOf(quotaBytes = 8 * GIGABYTE, isSeen = true) {
   const raft = {
     committedIndex: 50,
     compacted: { index: 5000, term: 2 },
-    progressOf: () => ({ match: isSeen ? 100 : 0, recentActive: link.isUp }),
+    progressOf: () => ({ match: isSeen ? 100 : 0, recentActive: link.isUp, state: link.state }),
   };
   const backend = { size: GIGABYTE };
-  const link = { isUp: isSeen };
+  const link = { isUp: isSeen, state: "StateProbe" };
   const context = {
     id: 1n,
     nowMs: 0,
@@ -80,6 +80,15 @@ test("the WAL serves an unseen member once it has installed a snapshot", () => {
   assert.equal(isServed(901), false);
   catchUps.onSnapshotArrived(FOLLOWER);
   assert.equal(isServed(899), false);
+  assert.equal(isServed(900), true);
+});
+
+test("a follower that is silent during the transfer of its snapshot gets no second one", () => {
+  const { catchUps, context, link, isServed } = leaderOf(8 * GIGABYTE, false);
+  catchUps.onSnapshot(FOLLOWER, 900);
+  [link.state, context.nowMs] = ["StateSnapshot", 60_000];
+  catchUps.onTick();
+  catchUps.onSnapshotArrived(FOLLOWER);
   assert.equal(isServed(900), true);
 });
 

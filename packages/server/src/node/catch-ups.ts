@@ -69,7 +69,7 @@ interface CatchUp {
 interface SentSnapshot {
   readonly index: number;
   arrivedAtMs?: number;
-  /** When its receiver last responded. */
+  /** When its receiver last responded, or was still receiving it. */
   reachedAtMs: number;
 }
 
@@ -231,7 +231,9 @@ export class CatchUps implements CompactedEntries {
   private expireSnapshots(): void {
     const { raft, nowMs } = this.context;
     for (const [follower, snapshot] of this.snapshots) {
-      if (raft.progressOf(follower)?.recentActive) snapshot.reachedAtMs = nowMs;
+      // A transfer has its own time limit, and its receiver may be silent while it syncs the file.
+      const isReached = raft.progressOf(follower)?.recentActive || this.sourceOf(follower) === "snapshot";
+      if (isReached) snapshot.reachedAtMs = nowMs;
       const isAbsent = nowMs - snapshot.reachedAtMs > AFTER_SNAPSHOT_MS;
       const isRecent = nowMs - (snapshot.arrivedAtMs ?? Number.NEGATIVE_INFINITY) <= AFTER_SNAPSHOT_MS;
       const isDone = !isRecent && this.hasCaughtUp(follower);

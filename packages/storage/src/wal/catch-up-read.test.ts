@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { EMPTY_CONF_STATE, Entry, EntryType } from "@etcd-ts/proto";
+import { DiskError } from "../disk/disk.ts";
 import { FaultyDisk } from "../testing/faulty-disk.ts";
 import { type CatchUpRead, type EntryLocation, readForCatchUp } from "./catch-up-read.ts";
 import type { WalRetention } from "./retention.ts";
@@ -151,5 +152,14 @@ test("a WAL gives up the segments of a lagging member when the disk fills, witho
   log.disk.capacityBytes = log.disk.usedBytes() + 5000 + 2 * SEGMENT_BYTES;
   log.write(2, 101, 150);
   assert.ok(log.disk.availableBytes("/") >= 5000);
+  assert.deepEqual(log.readAll(1, { index: 100, term: 2 }), ["unavailable"]);
+});
+
+test("a WAL that cannot learn the free space keeps no segments for a lagging member, and goes on", () => {
+  const log = purgedLog({ members: [{ index: 1, lagBytesMax: Infinity }], reservedBytes: 0 });
+  log.disk.availableBytes = (path) => {
+    throw new DiskError("ENOSYS", path, "statfs is not supported");
+  };
+  log.write(2, 101, 150);
   assert.deepEqual(log.readAll(1, { index: 100, term: 2 }), ["unavailable"]);
 });

@@ -20,7 +20,7 @@
 import { assert } from "@etcd-ts/base";
 import type { WalMetadata } from "@etcd-ts/proto";
 import { decodeEntry, decodeHardState, EMPTY_HARD_STATE, type HardState } from "@etcd-ts/proto";
-import { type Disk, type DiskFile, parentOf } from "../disk/disk.ts";
+import { type Disk, DiskError, type DiskFile, parentOf } from "../disk/disk.ts";
 import { Preallocation } from "./preallocation.ts";
 import { chainCrc, RecordType, recordSizeMax, writeRecord } from "./record.ts";
 import { firstRetained, NO_RETENTION, type WalRetention } from "./retention.ts";
@@ -362,11 +362,20 @@ export class Wal {
     const excess = Math.max(0, listed.length - segmentsMax);
     const retained = firstRetained(listed, retention, segmentSizeBytes);
     this.isRetaining =
-      retained < excess &&
-      disk.availableBytes(directory) >= retention.reservedBytes + segmentsMax * segmentSizeBytes;
+      retained < excess && this.hasFreeSpace(retention.reservedBytes + segmentsMax * segmentSizeBytes);
     return listed
       .slice(0, this.isRetaining ? retained : excess)
       .filter(({ sequence }) => sequence < this.segments[0]!.sequence);
+  }
+
+  /** False if the file system does not tell, because retention is not worth stopping the member. */
+  private hasFreeSpace(bytes: number): boolean {
+    try {
+      return this.disk.availableBytes(this.directory) >= bytes;
+    } catch (error) {
+      if (error instanceof DiskError) return false;
+      throw error;
+    }
   }
 
   private sync(file: DiskFile): void {
