@@ -56,6 +56,24 @@ test("check passes only for a recent, restorable backup of this cluster", async 
   assert.equal((await check(url, "--max-age=1h")).status, "not-restorable");
 });
 
+test("only a check that compares with the cluster clears a recorded difference from it", async (t) => {
+  const { url, member, archive } = await backedUp(t);
+  const { clusterId } = (await archive.catalogs())[0]!.head!;
+  const cluster = {
+    position: async () => ({ clusterId, index: 0, revision: 4 }),
+    hashKv: async () => ({ hash: 0, compactRevision: -1 }),
+  };
+  const options = { depth: "all", records: true, cluster } as const;
+  assert.match(
+    (await withScratch((it) => checkBackup(archive, it, options))).problem!,
+    /differ at revision 4/,
+  );
+  const recording = ["--depth=all", "--record"];
+  assert.match((await check(url, ...recording)).problem, /only equal hashes/);
+  assert.equal((await check(url, ...recording, `--endpoints=${member.clientUrl}`)).code, 0);
+  assert.equal((await check(url, ...recording)).code, 0);
+});
+
 test("a local error is not damage, and is not recorded", async (t) => {
   const { url } = await backedUp(t);
   const words = ["backup", "check", url, "--depth=all", "--record"];

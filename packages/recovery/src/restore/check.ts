@@ -16,6 +16,7 @@ import type { Replica } from "./replica.ts";
 
 const POLL_MS = 1000;
 const WAIT_MS_MAX = 60_000;
+const DIFFERENCE = "the backup and the cluster differ";
 
 export interface LiveCluster {
   /** Returns a position at or after every write that was acknowledged before the call. */
@@ -73,8 +74,10 @@ export async function check(archive: Archive, scratch: Scratch, options: CheckOp
       );
     const isHashEqual = await compareWithCluster(replayed, options.cluster);
     if (isHashEqual === false)
-      await recordDamage(
-        new DamageError(`the backup and the cluster differ at revision ${replayed.digest.revision}`),
+      await recordDamage(new DamageError(`${DIFFERENCE} at revision ${replayed.digest.revision}`));
+    if (isHashEqual === undefined && before.failure?.startsWith(DIFFERENCE))
+      throw new DamageError(
+        `an earlier check failed, and only equal hashes (--endpoints) can clear that: ${before.failure}`,
       );
     if (options.records && options.depth === "all")
       await archive.writeRecord(`${timeline}/check`, { passedAtMs: Date.now() } satisfies CheckRecord);
