@@ -99,6 +99,8 @@ class Soak {
     await this.measure("with defragmentations", (revisions * (1 + SHARE_WITH_FAULTS)) / 2);
     this.defragments = false;
     await this.measure("without defragmentations", revisions);
+    // Each kill ends the connections, so a short run can end before one has used all its stream IDs.
+    await until(() => load.exhaustedConnections > 0, { timeoutMs: 600_000 });
     await this.drain();
     this.mustHaveNoErrors();
     this.checkWrites("by overload");
