@@ -4,7 +4,8 @@
  * restart can continue after a crash. Callers of a `physical` compaction get a response when the
  * removal is finished and durable.
  *
- * While writes wait, the pauses are longer, unless the next compaction is already due.
+ * While writes wait, the pauses are longer, unless the removal falls behind them or the next
+ * compaction is already due.
  */
 
 import type { FinishedCompaction, KeyValueStore } from "@etcd-ts/mvcc";
@@ -38,6 +39,10 @@ export class Compactions {
   /** When the last removal was scheduled, by the metrics' clock. */
   private scheduledAtMs = 0;
   private resumesAtMs = 0;
+  /** The revision of the last compaction. */
+  private compactRevision: number;
+  /** The store's revision from which the last removal no longer yields to writes. */
+  private overdueRevision = 0;
   /** The time of the slices since the last pause. */
   private workMs = 0;
   private waiters: Waiter[] = [];
@@ -50,7 +55,9 @@ export class Compactions {
     private readonly metrics: ServerMetrics,
     private readonly pace: CompactionPace,
     private readonly onFinished: OnCompactionFinished,
-  ) {}
+  ) {
+    this.compactRevision = store.compactRevision;
+  }
 
   /** Called when an entry has scheduled a removal. */
   onScheduled(): void {
@@ -58,6 +65,10 @@ export class Compactions {
     // failpoint: compactAfterCommitScheduledCompact via this.persistence.whenAllCommitted
     this.metrics.lastCompaction = this.metrics.clock.unixSeconds();
     this.scheduledAtMs = this.metrics.clock.nowMs();
+    // A removal that is slower than the writes leaves a longer history to the next one, without end.
+    const { currentRevision, compactRevision } = this.store;
+    this.overdueRevision = currentRevision + (compactRevision - this.compactRevision) / 2;
+    this.compactRevision = compactRevision;
   }
 
   /** Runs `then` when all removals that are scheduled so far are finished and durable. */
@@ -102,8 +113,10 @@ export class Compactions {
   }
 
   private pause(nowMs: number, areWritesWaiting: boolean): void {
-    const { compactionsScheduled, compactionsFinished } = this.store;
-    const yields = areWritesWaiting && compactionsScheduled - compactionsFinished === 1;
+    const { compactionsScheduled, compactionsFinished, currentRevision } = this.store;
+    const isOverdue =
+      compactionsScheduled - compactionsFinished > 1 || currentRevision >= this.overdueRevision;
+    const yields = areWritesWaiting && !isOverdue;
     this.resumesAtMs = nowMs + Math.max(this.pace.pauseMs, yields ? YIELDING_PAUSE_FACTOR * this.workMs : 0);
     this.workMs = 0;
   }
