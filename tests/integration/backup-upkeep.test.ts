@@ -58,9 +58,9 @@ test("check passes only for a recent, restorable backup of this cluster", async 
 
 test("only a check that compares with the cluster clears a recorded difference from it", async (t) => {
   const { url, member, archive } = await backedUp(t);
-  const { clusterId } = (await archive.catalogs())[0]!.head!;
+  const { timeline, head } = (await archive.catalogs())[0]!;
   const cluster = {
-    position: async () => ({ clusterId, index: 0, revision: 4 }),
+    position: async () => ({ clusterId: head!.clusterId, index: 0, revision: 4 }),
     hashKv: async () => ({ hash: 0, compactRevision: -1 }),
   };
   const options = { depth: "all", records: true, cluster } as const;
@@ -68,6 +68,7 @@ test("only a check that compares with the cluster clears a recorded difference f
     (await withScratch((it) => checkBackup(archive, it, options))).problem!,
     /differ at revision 4/,
   );
+  await archive.recordDamage(timeline, "a later failure");
   const recording = ["--depth=all", "--record"];
   assert.match((await check(url, ...recording)).problem, /only equal hashes/);
   assert.equal((await check(url, ...recording, `--endpoints=${member.clientUrl}`)).code, 0);

@@ -208,8 +208,13 @@ export class Archive {
     return record ?? { passedAtMs: 0 };
   }
 
-  async recordDamage(timeline: string, failure: string): Promise<void> {
-    await this.writeRecord(`${timeline}/check`, { ...(await this.lastCheck(timeline)), failure });
+  async recordDamage(timeline: string, failure: string, differsFromCluster = false): Promise<void> {
+    const record: CheckRecord = {
+      ...(await this.lastCheck(timeline)),
+      ...(differsFromCluster && { differsFromCluster }),
+      failure,
+    };
+    await this.writeRecord(`${timeline}/check`, record);
   }
 
   // ---- snapshots and segments -------------------------------------------------------------------

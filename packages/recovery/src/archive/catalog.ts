@@ -79,6 +79,8 @@ export interface CheckRecord {
   readonly passedAtMs: number;
   /** The damage that was found since then. */
   readonly failure?: string;
+  /** Whether a hash has differed from the cluster's since then. Later failures do not reset it. */
+  readonly differsFromCluster?: true;
 }
 
 /** The authentic files of a timeline, each kind in ascending order. */

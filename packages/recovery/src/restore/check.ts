@@ -16,7 +16,6 @@ import type { Replica } from "./replica.ts";
 
 const POLL_MS = 1000;
 const WAIT_MS_MAX = 60_000;
-const DIFFERENCE = "the backup and the cluster differ";
 
 export interface LiveCluster {
   /** Returns a position at or after every write that was acknowledged before the call. */
@@ -60,10 +59,10 @@ export async function check(archive: Archive, scratch: Scratch, options: CheckOp
     const { catalog, isRecent } = await recentTimeline(archive, options);
     timeline = catalog.timeline;
     const before = await archive.lastCheck(timeline);
-    async function recordDamage(error: unknown): Promise<never> {
+    async function recordDamage(error: unknown, differsFromCluster = false): Promise<never> {
       if (options.records && error instanceof DamageError)
         await archive
-          .recordDamage(catalog.timeline, error.message)
+          .recordDamage(catalog.timeline, error.message, differsFromCluster)
           .catch((cause) => options.onWarning?.(`cannot record the failure: ${errorMessage(cause)}`));
       throw error;
     }
@@ -74,10 +73,13 @@ export async function check(archive: Archive, scratch: Scratch, options: CheckOp
       );
     const isHashEqual = await compareWithCluster(replayed, options.cluster);
     if (isHashEqual === false)
-      await recordDamage(new DamageError(`${DIFFERENCE} at revision ${replayed.digest.revision}`));
-    if (isHashEqual === undefined && before.failure?.startsWith(DIFFERENCE))
+      await recordDamage(
+        new DamageError(`the backup and the cluster differ at revision ${replayed.digest.revision}`),
+        true,
+      );
+    if (isHashEqual === undefined && before.differsFromCluster)
       throw new DamageError(
-        `an earlier check failed, and only equal hashes (--endpoints) can clear that: ${before.failure}`,
+        "an earlier check found that the backup and the cluster differ, and only equal hashes (--endpoints) can clear that",
       );
     if (options.records && options.depth === "all")
       await archive.writeRecord(`${timeline}/check`, { passedAtMs: Date.now() } satisfies CheckRecord);
