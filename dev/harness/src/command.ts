@@ -14,6 +14,8 @@ export interface CommandOptions {
   readonly input?: string | Uint8Array;
   readonly env?: Readonly<Record<string, string>>;
   readonly cwd?: string;
+  /** For a command that is meant to run for minutes. */
+  readonly timeoutMs?: number;
 }
 
 export function runCommand(
@@ -23,7 +25,8 @@ export function runCommand(
 ): Promise<CommandResult> {
   return new Promise((resolve, reject) => {
     const env = { PATH: process.env.PATH ?? "", ...options.env };
-    const child = spawn(program, args, { env, cwd: options.cwd, stdio: "pipe", timeout: TIMEOUT_MS });
+    const { cwd, timeoutMs = TIMEOUT_MS } = options;
+    const child = spawn(program, args, { env, cwd, stdio: "pipe", timeout: timeoutMs });
     let [stdout, stderr] = ["", ""];
     child.stdout.setEncoding("utf8").on("data", (text: string) => {
       stdout += text;

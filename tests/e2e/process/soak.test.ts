@@ -16,7 +16,7 @@ test("revisions, raft indexes, transactions and stream IDs cross their 31- and 3
     code,
     stdout: output,
     stderr,
-  } = await runCommand(join(ROOT, "scripts/run"), words, { cwd: ROOT, env });
+  } = await runCommand(join(ROOT, "scripts/run"), words, { cwd: ROOT, env, timeoutMs: 570_000 });
   assert.equal(code, TOO_SHORT_FOR_A_TREND, stderr);
   assert.match(output, /^ +2 restores$/m);
   assert.match(output, /^ +[1-9]\d* connections that ran out of stream IDs$/m);

@@ -100,7 +100,13 @@ class Soak {
     this.defragments = false;
     await this.measure("without defragmentations", revisions);
     // Each kill ends the connections, so a short run can end before one has used all its stream IDs.
-    await until(() => load.exhaustedConnections > 0, { timeoutMs: 600_000 });
+    await until(
+      async () => {
+        await this.step();
+        return load.exhaustedConnections > 0;
+      },
+      { timeoutMs: 600_000 },
+    );
     await this.drain();
     this.mustHaveNoErrors();
     this.checkWrites("by overload");
