@@ -41,7 +41,10 @@ export class Compactions {
   private resumesAtMs = 0;
   /** The revision of the last compaction. */
   private compactRevision: number;
-  /** The store's revision from which the last removal no longer yields to writes. */
+  /**
+   * The store's revision from which the last removal no longer yields to writes. One that is resumed
+   * after a restart never yields, because it is unknown how late it is.
+   */
   private overdueRevision = 0;
   /** The time of the slices since the last pause. */
   private workMs = 0;
