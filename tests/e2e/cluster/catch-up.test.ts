@@ -85,7 +85,7 @@ for (const [kind, program, skip] of [
   test(`${kind} follower catches up from the leader's WAL, which logs it`, { skip }, async (t) => {
     const { leader, follower } = await withAbsentFollower(t, 100, [], program);
     await mustCatchUp(follower, leader);
-    await leader.logged("follower has caught up from the WAL");
+    await leader.logged("finished sending entries from the WAL to a lagging follower");
     assert.match(leader.log, /sending entries from the WAL to a lagging follower.*"lag-entries":7\d{3}\b/);
     assert.deepEqual(snapshotLinesOf(leader), []);
     assert.equal(await leader.metric("etcd_server_follower_catching_up"), 0);
@@ -114,7 +114,7 @@ test("a leader that was stopped catches up from its successor's WAL", async (t) 
   await putMany(survivor, "missed", MISSED_ENTRIES, 100);
   const leader = await cluster.leader(survivor);
   await mustCatchUp(stopped, leader);
-  await leader.logged("follower has caught up from the WAL");
+  await leader.logged("finished sending entries from the WAL to a lagging follower");
   assert.deepEqual(snapshotLinesOf(leader), []);
 });
 

@@ -306,7 +306,7 @@ export class MemberLogger {
   }
 
   caughtUp(follower: bigint, entries: number, tookMs: number): void {
-    this.logger.info(HERE, "follower has caught up from the WAL", {
+    this.logger.info(HERE, "finished sending entries from the WAL to a lagging follower", {
       "remote-peer-id": hex(follower),
       entries,
       took: formatMilliseconds(tookMs),

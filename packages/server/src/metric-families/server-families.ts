@@ -279,7 +279,7 @@ function followerFamilies(followers: readonly FollowerTimes[], lastIndex: number
     family(
       "lag_seconds",
       "gauge",
-      "For how long the follower has lacked an entry.",
+      "Upper bound on the age of the oldest entry that the follower lacks.",
       (follower) => follower.lagMs(nowMs) / 1000,
     ),
   ];

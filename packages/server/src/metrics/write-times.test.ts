@@ -65,6 +65,23 @@ test("a leader measures each step of a write, and how long each follower takes",
   );
 });
 
+test("a follower's lag in time lasts until it has all the entries that it missed", () => {
+  const { times, at } = measured();
+  const follower = { id: 2n, match: 6 };
+  const positions = [follower];
+  times.onPositions(positions, OWN);
+  at(10).onAppended(7);
+  at(500).onAppended(100);
+  const lagMs = (nowMs: number, match: number) => {
+    follower.match = match;
+    at(nowMs).onPositions(positions, OWN);
+    return times.followers[0]!.lagMs(nowMs);
+  };
+  assert.deepEqual([lagMs(1000, 6), lagMs(1010, 50)], [990, 1000]);
+  at(1015).onAppended(101);
+  assert.deepEqual([lagMs(1020, 100), lagMs(1030, 101)], [520, 0]);
+});
+
 test("an append that is lost with its leader is no longer timed", () => {
   const { times, at } = measured();
   times.onAppended(7);

@@ -134,24 +134,34 @@ export class FollowerTimes {
   /** The last entry of the append that is followed. 0 if there is none. */
   private index = 0;
   private appendedAtMs = 0;
+  /** The leader's last append. */
+  private lastIndex = 0;
+  private lastAppendedAtMs = 0;
+  /** The follower has every entry that was appended before this time. */
+  private completeAtMs = 0;
 
   constructor(public position: FollowerPosition) {}
 
   onAppended(index: number, nowMs: number): void {
+    this.lastIndex = index;
+    this.lastAppendedAtMs = nowMs;
     if (this.index > 0) return;
     this.index = index;
     this.appendedAtMs = nowMs;
+    this.completeAtMs = nowMs;
   }
 
   /** Called when the position may have moved. */
   onProgress(clock: Clock): void {
     if (this.index === 0 || this.position.match < this.index) return;
     this.durable.observe((clock.nowMs() - this.appendedAtMs) / 1000);
-    this.index = 0;
+    this.completeAtMs = this.appendedAtMs;
+    this.index = this.position.match < this.lastIndex ? this.lastIndex : 0;
+    this.appendedAtMs = this.lastAppendedAtMs;
   }
 
-  /** For how long the follower has lacked an entry. */
+  /** An upper bound on the age of the oldest entry that the follower lacks. 0 if it lacks none. */
   lagMs(nowMs: number): number {
-    return this.index === 0 ? 0 : nowMs - this.appendedAtMs;
+    return this.index === 0 ? 0 : nowMs - this.completeAtMs;
   }
 }
