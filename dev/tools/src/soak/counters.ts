@@ -42,8 +42,12 @@ export function advanceRaftIndex(dataDir: string, index: number) {
   wal.close();
 }
 
-/** The member must be stopped. */
+/**
+ * The member must be stopped. A restore keeps the backup's transaction, which may be later already.
+ * It then stays: with a lower one, the older of the two meta pages would count as the newer.
+ */
 export function advanceTransaction(dataDir: string, transaction: number) {
+  if (transactionOf(dataDir) >= transaction) return;
   const file = disk.open(dataDirectory(dataDir).database, "write");
   const meta = readMeta(file);
   const page = new Uint8Array(meta.pageBytes);
