@@ -29,7 +29,7 @@ import { FLAGS_SHIFT, TreeWriter } from "./tree-writer.ts";
 
 export interface BucketOptions {
   readonly name: string;
-  /** How full pages are after a split: 0.9 if keys only ascend, otherwise 0.5. */
+  /** How full pages are after a split: 0.9 if keys only ascend, otherwise 0.5. Below half of it, they merge. */
   readonly fill: number;
 }
 

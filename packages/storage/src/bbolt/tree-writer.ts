@@ -229,9 +229,13 @@ export class TreeWriter {
     return lo;
   }
 
+  /**
+   * The threshold is that of current bbolt. With a quarter of a page, a record of 1 kB that
+   * outlives its neighbours keeps a page to itself, so the size in use grows as compactions go on.
+   */
   private isTooSmall(list: ElementList): boolean {
     if (!list.shrunk || list.count === 0) return false;
-    return list.nodeBytes < this.store.pageBytes / 4 || (!list.leaf && list.count < 2);
+    return list.nodeBytes < (this.fill * this.store.pageBytes) / 2 || (!list.leaf && list.count < 2);
   }
 
   /**
