@@ -143,7 +143,9 @@ class Soak {
     this.steps++;
     const pause = sleep(STEP_MS);
     await this.compact();
-    if (this.defragments && this.steps % DEFRAGMENT_STEPS === 0) await this.defragment(this.anyMember());
+    // If a random member were chosen, the size of a file would depend on how long it was passed over.
+    if (this.defragments && this.steps % DEFRAGMENT_STEPS === 0)
+      for (const member of this.members.all) await this.defragment(member);
     if (this.steps % BACKUP_STEPS === 0) await this.backUpWithLongHistory();
     await pause;
     if (performance.now() - this.loggedAtMs < LOG_INTERVAL_MS) return;
