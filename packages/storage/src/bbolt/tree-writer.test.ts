@@ -8,29 +8,34 @@ import { OperationPacker } from "./operation-batch.ts";
 
 const PATH = "/db";
 const PAGE_BYTES = 4096;
-/** Three of these fill a leaf, and one is more than a quarter of it. */
-const VALUE = new Uint8Array(1100);
 const RECORDS = 3000;
 
 const keyOf = (i: number) => utf8Bytes(String(i).padStart(8, "0"));
 
-test("leaves are merged when deletions leave them less than half as full as a split does", () => {
+/** The share of the pages in use that values fill, after all but the first `kept` of each leaf are deleted. */
+function utilizationAfterDeletes(valueBytes: number, recordsPerLeaf: number, kept: number): number {
   const disk = new FaultyDisk();
   createDatabase(disk, PATH, ["key"], PAGE_BYTES);
   const database = Database.open(disk, PATH, { buckets: [{ name: "key", fill: 0.9 }], growthBytes: 0 })!;
   database.findFreePages(Number.POSITIVE_INFINITY);
-  const commitEach = (change: (packer: OperationPacker, i: number) => void) => {
-    const packer = new OperationPacker();
-    for (let i = 0; i < RECORDS; i++) change(packer, i);
+  const [puts, deletes] = [new OperationPacker(), new OperationPacker()];
+  for (let i = 0; i < RECORDS; i++) {
+    puts.put(0, keyOf(i), new Uint8Array(valueBytes));
+    if (i % recordsPerLeaf >= kept) deletes.delete(0, keyOf(i));
+  }
+  for (const packer of [puts, deletes]) {
     database.apply(packer.finish());
     database.commit({ readers: [] });
-  };
+  }
+  return (((RECORDS * kept) / recordsPerLeaf) * valueBytes) / database.sizeInUse;
+}
 
-  commitEach((packer, i) => packer.put(0, keyOf(i), VALUE));
-  commitEach((packer, i) => {
-    if (i % 3 !== 0) packer.delete(0, keyOf(i));
-  });
+test("leaves are merged when deletes leave them less than half as full as a split does", () => {
+  const utilization = utilizationAfterDeletes(560, 6, 2);
+  assert.ok(utilization > 0.5, String(utilization));
+});
 
-  const utilization = ((RECORDS / 3) * VALUE.length) / database.sizeInUse;
-  assert.ok(utilization > 0.45, `the records fill ${utilization} of the pages in use`);
+test("leaves are merged when deletes leave them a single record", () => {
+  const utilization = utilizationAfterDeletes(1900, 2, 1);
+  assert.ok(utilization > 0.8, String(utilization));
 });

@@ -230,12 +230,12 @@ export class TreeWriter {
   }
 
   /**
-   * The threshold is that of current bbolt. With a quarter of a page, a record of 1 kB that
-   * outlives its neighbours keeps a page to itself, so the size in use grows as compactions go on.
+   * The rule is bbolt's. With a laxer one, a record that outlives its neighbours keeps its pages to
+   * itself, so the size in use grows as compactions go on.
    */
   private isTooSmall(list: ElementList): boolean {
     if (!list.shrunk || list.count === 0) return false;
-    return list.nodeBytes < (this.fill * this.store.pageBytes) / 2 || (!list.leaf && list.count < 2);
+    return list.count < 2 || list.nodeBytes < (this.fill * this.store.pageBytes) / 2;
   }
 
   /**
