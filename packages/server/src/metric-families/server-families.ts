@@ -279,7 +279,7 @@ function followerFamilies(followers: readonly FollowerTimes[], lastIndex: number
     family(
       "lag_seconds",
       "gauge",
-      "Upper bound on the age of the oldest entry that the follower lacks.",
+      "Age of the oldest entry that the follower lacks, counted at most from the election or its addition.",
       (follower) => follower.lagMs(nowMs) / 1000,
     ),
   ];

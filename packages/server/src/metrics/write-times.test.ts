@@ -82,6 +82,14 @@ test("a follower's lag in time lasts until it has all the entries that it missed
   assert.deepEqual([lagMs(1020, 100), lagMs(1030, 101)], [520, 0]);
 });
 
+test("a follower that is behind at an election has a lag in time, although nothing is written", () => {
+  const { times, at } = measured();
+  at(10).onAppended(7);
+  times.restart();
+  at(20).onPositions([{ id: 2n, match: 0 }], OWN);
+  assert.equal(times.followers[0]!.lagMs(1020), 1000);
+});
+
 test("an append that is lost with its leader is no longer timed", () => {
   const { times, at } = measured();
   times.onAppended(7);

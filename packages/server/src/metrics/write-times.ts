@@ -110,10 +110,17 @@ export class WriteTimes {
       .filter(({ id }) => id !== ownId)
       .map((position) => {
         const known = this.followers.find((follower) => follower.position.id === position.id);
-        if (known === undefined) return new FollowerTimes(position);
+        if (known === undefined) return this.newFollower(position);
         known.position = position;
         return known;
       });
+  }
+
+  /** The entries that it already lacks count from now, because an idle cluster appends no others. */
+  private newFollower(position: FollowerPosition): FollowerTimes {
+    const follower = new FollowerTimes(position);
+    if (position.match < this.lastIndex) follower.onAppended(this.lastIndex, this.clock.nowMs());
+    return follower;
   }
 }
 
@@ -160,7 +167,10 @@ export class FollowerTimes {
     this.appendedAtMs = this.lastAppendedAtMs;
   }
 
-  /** An upper bound on the age of the oldest entry that the follower lacks. 0 if it lacks none. */
+  /**
+   * An upper bound on how long this leader has known the follower to lack its oldest missing entry.
+   * 0 if it lacks none.
+   */
   lagMs(nowMs: number): number {
     return this.index === 0 ? 0 : nowMs - this.completeAtMs;
   }
