@@ -56,6 +56,20 @@ test("check passes only for a recent, restorable backup of this cluster", async 
   assert.equal((await check(url, "--max-age=1h")).status, "not-restorable");
 });
 
+test("a check does not clear a failure that is recorded while it runs", async (t) => {
+  const { archive } = await backedUp(t);
+  const { timeline, head } = (await archive.catalogs())[0]!;
+  const cluster = {
+    position: async () => ({ clusterId: head!.clusterId, index: 0, revision: 4 }),
+    hashKv: () => archive.recordDamage(timeline, "found by another").then(() => "compacted" as const),
+  };
+  const result = await withScratch((it) =>
+    checkBackup(archive, it, { depth: "all", records: true, cluster }),
+  );
+  assert.match(result.problem!, /recorded during this check: found by another/);
+  assert.equal((await archive.lastCheck(timeline)).failure, "found by another");
+});
+
 test("only a check that compares with the cluster clears a recorded difference from it", async (t) => {
   const { url, member, archive } = await backedUp(t);
   const { timeline, head } = (await archive.catalogs())[0]!;
@@ -63,7 +77,8 @@ test("only a check that compares with the cluster clears a recorded difference f
     position: async () => ({ clusterId: head!.clusterId, index: 0, revision: 4 }),
     hashKv: async () => ({ hash: 0, compactRevision: -1 }),
   };
-  const options = { depth: "all", records: true, cluster } as const;
+  await archive.recordDamage(timeline, "an earlier failure");
+  const options = { depth: "latest", records: true, cluster } as const;
   assert.match(
     (await withScratch((it) => checkBackup(archive, it, options))).problem!,
     /differ at revision 4/,

@@ -4,6 +4,7 @@
  */
 
 import { setTimeout as pause } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
 import { errorMessage } from "@etcd-ts/base";
 import type { Archive } from "../archive/archive.ts";
 import type { Begun, CheckRecord } from "../archive/catalog.ts";
@@ -67,17 +68,21 @@ export async function check(archive: Archive, scratch: Scratch, options: CheckOp
       throw error;
     }
     const replayed = await replay(archive, catalog, scratch, options).catch(recordDamage);
-    if (options.depth === "latest" && before.failure !== undefined)
-      throw new DamageError(
-        `an earlier check failed, and only one of --depth=all can clear that: ${before.failure}`,
-      );
     const isHashEqual = await compareWithCluster(replayed, options.cluster);
     if (isHashEqual === false)
       await recordDamage(
         new DamageError(`the backup and the cluster differ at revision ${replayed.digest.revision}`),
         true,
       );
-    if (isHashEqual === undefined && before.differsFromCluster)
+    // The replay can take long, and it proves nothing about a failure that was recorded meanwhile.
+    const recorded = await archive.lastCheck(timeline);
+    if (recorded.failure !== undefined && !isDeepStrictEqual(recorded, before))
+      throw new DamageError(`a failure was recorded during this check: ${recorded.failure}`);
+    if (options.depth === "latest" && recorded.failure !== undefined)
+      throw new DamageError(
+        `an earlier check failed, and only one of --depth=all can clear that: ${recorded.failure}`,
+      );
+    if (isHashEqual === undefined && recorded.differsFromCluster)
       throw new DamageError(
         "an earlier check found that the backup and the cluster differ, and only equal hashes (--endpoints) can clear that",
       );
