@@ -42,9 +42,9 @@ try {
   await members.start();
   const { totals, trends } = await soak(members, revisions, restores);
   for (const [what, times] of totals) console.log(`${String(times).padStart(10)} ${what}`);
-  for (const [name, { medians, verdict }] of trends) {
+  for (const [name, { quarters, verdict }] of trends) {
     const isUpstream = upstreamNames.includes(name.split(" ")[0]!);
-    const figures = medians.map((value) => value.toFixed(0)).join(", ") || "too few samples";
+    const figures = quarters.map((value) => value.toFixed(0)).join(", ") || "too few samples";
     console.log(`${name}${isUpstream ? " (upstream)" : ""}: ${verdict} (${figures})`);
     if (verdict === "grows" && !isUpstream) process.exitCode = 1;
     else if (verdict === "unknown") process.exitCode ??= 2;

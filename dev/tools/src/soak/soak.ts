@@ -16,9 +16,10 @@ import { Channel } from "../bench/large-cluster/channel.ts";
 import { KubernetesLoad, LOST_WRITE } from "../bench/large-cluster/kubernetes-load.ts";
 import { anonymousMbOf, describeExit, fileBytesOf, type Members } from "../bench/large-cluster/members.ts";
 import { Tally } from "../bench/large-cluster/tally.ts";
+import { median } from "../bench/statistics.ts";
 import { log } from "../command.ts";
 import { advanceRaftIndex, advanceTransaction, transactionOf } from "./counters.ts";
-import { type Trend, trendOf } from "./trend.ts";
+import { type Summarize, type Trend, trendOf } from "./trend.ts";
 
 const LOAD = { nodes: 2000, podBytes: 1000, apiServers: 1, listSeconds: 60 };
 const LIMITS = [2 ** 31, 2 ** 32];
@@ -29,18 +30,22 @@ const [REVISIONS_BELOW, TRANSACTIONS_BELOW, STREAMS_BELOW] = [20_000, 5, 200_000
 const STEP_MS = 1000;
 const [DEFRAGMENT_STEPS, BACKUP_STEPS, KILL_STEPS] = [7, 31, 11];
 const RETAIN_SECONDS = 3;
-/** This is more than a member writes between two steps' compactions. */
-const LONG_HISTORY_REVISIONS = 150_000;
+/**
+ * The file keeps the size of its longest history. Without a bound, that would follow the speed of the
+ * machine, and a fast hour would look like a leak.
+ */
+const HISTORY_REVISIONS_MAX = 150_000;
 const ABSENCE_MS_MAX = 3000;
 const LOG_INTERVAL_MS = 30_000;
 
 const MEGABYTE = 2 ** 20;
-/** Each resource with the growth that is noise. */
-const RESOURCES: Record<string, [measure: (member: Member) => number, slack: number]> = {
-  "anonymous MB": [(member) => anonymousMbOf(member)!, 16],
-  descriptors: [(member) => readdirSync(`/proc/${member.pid}/fd`).length, 4],
-  "database MB": [(member) => fileBytesOf(member)! / MEGABYTE, 16],
-  "WAL segments": [(member) => readdirSync(join(member.dataDir, "member/wal")).length, 1],
+const peak = (samples: number[]) => Math.max(...samples);
+/** Each resource with the growth that is noise. Only the file's peak is at a history of known length. */
+const RESOURCES: Record<string, [measure: (member: Member) => number, slack: number, Summarize]> = {
+  "anonymous MB": [(member) => anonymousMbOf(member)!, 16, median],
+  descriptors: [(member) => readdirSync(`/proc/${member.pid}/fd`).length, 4, median],
+  "peak database MB": [(member) => fileBytesOf(member)! / MEGABYTE, 16, peak],
+  "WAL segments": [(member) => readdirSync(join(member.dataDir, "member/wal")).length, 1, median],
 };
 
 export interface SoakResult {
@@ -96,6 +101,7 @@ class Soak {
     await this.drain();
     this.checkWrites("near a kill or restore");
     load.resume();
+    this.boundHistory();
     await this.measure("with defragmentations", (revisions * (1 + SHARE_WITH_FAULTS)) / 2);
     this.defragments = false;
     await this.measure("without defragmentations", revisions);
@@ -107,6 +113,7 @@ class Soak {
       },
       { timeoutMs: 600_000 },
     );
+    await this.passCompaction();
     await this.drain();
     this.mustHaveNoErrors();
     this.checkWrites("by overload");
@@ -119,10 +126,11 @@ class Soak {
   /** Samples the resources of all members until the revision count is `end`. */
   private async measure(part: string, end: number) {
     const series = this.members.all.flatMap((member) =>
-      Object.entries(RESOURCES).map(([resource, [measure, slack]]) => ({
+      Object.entries(RESOURCES).map(([resource, [measure, slack, summarize]]) => ({
         name: `${member.name} ${resource}, ${part}`,
         sample: () => measure(member),
         slack,
+        summarize,
         samples: [] as number[],
       })),
     );
@@ -132,7 +140,8 @@ class Soak {
       this.mustRunAll();
       for (const { samples, sample } of series) samples.push(sample());
     }
-    for (const { name, samples, slack } of series) this.trends.set(name, trendOf(samples, slack));
+    for (const { name, samples, slack, summarize } of series)
+      this.trends.set(name, trendOf(samples, slack, summarize));
   }
 
   private get revisions() {
@@ -189,7 +198,22 @@ class Soak {
     await until(() => load.eventLagMs < (RETAIN_SECONDS * 1000) / 2);
     if (!load.canCompact(RETAIN_SECONDS)) return;
     await load.compact(RETAIN_SECONDS);
+    if (this.isHistoryBounded) this.boundHistory();
     this.count("compactions");
+  }
+
+  /** The last compaction must be finished. */
+  private boundHistory() {
+    this.load.revisionMax = this.load.compactedRevision + HISTORY_REVISIONS_MAX;
+  }
+
+  private get isHistoryBounded() {
+    return this.load.revisionMax < Infinity;
+  }
+
+  /** At a compaction's revision, a member returns that compaction's hash, which a backup does not have. */
+  private async passCompaction() {
+    await until(() => this.load.revision > this.load.compactedRevision);
   }
 
   private async defragment(member: Member) {
@@ -197,21 +221,12 @@ class Soak {
     this.count("defragmentations");
   }
 
-  /**
-   * A backup delays the next compaction, and the file keeps the size of its longest history. If
-   * that length depended on the duration of the backup, the slowest one would look like a leak.
-   */
+  /** The history grows to its bound, so that the file's peak does not depend on the backup's duration. */
   private async backUpWithLongHistory() {
     const { load } = this;
-    const pauseWhenLong = async () => {
-      await until(() => load.historyRevisions >= LONG_HISTORY_REVISIONS, { timeoutMs: 600_000 });
-      load.pause();
-    };
-    await Promise.all([this.backUp(), pauseWhenLong()]);
-    await this.compact();
-    load.resume();
-    // At a compaction's revision, a member returns that compaction's hash, which a backup does not have.
-    await until(() => load.historyRevisions > 0);
+    await this.passCompaction();
+    await this.backUp();
+    if (this.isHistoryBounded) await until(() => load.revision >= load.revisionMax, { timeoutMs: 600_000 });
   }
 
   /** Upstream's tool hashes the backup, which also gives a single member a second opinion. */

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { median } from "../bench/statistics.ts";
 import { trendOf } from "./trend.ts";
 
 /** A warm-up, and then a sawtooth that rises by `leak` with each sample. */
@@ -8,10 +9,10 @@ function series(count: number, leak: number) {
 }
 
 test("a sawtooth after a warm-up is flat, and a planted leak below its teeth is not", () => {
-  assert.equal(trendOf(series(400, 0), 5).verdict, "flat");
-  assert.equal(trendOf(series(400, 0.3), 5).verdict, "grows");
+  assert.equal(trendOf(series(400, 0), 5, median).verdict, "flat");
+  assert.equal(trendOf(series(400, 0.3), 5, median).verdict, "grows");
 });
 
 test("too few samples show no trend", () => {
-  assert.equal(trendOf(series(40, 0), 5).verdict, "unknown");
+  assert.equal(trendOf(series(40, 0), 5, median).verdict, "unknown");
 });

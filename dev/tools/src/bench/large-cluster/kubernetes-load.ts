@@ -69,6 +69,10 @@ export class KubernetesLoad {
   tally = new Tally();
   /** The highest acknowledged revision. */
   revision = 0;
+  /** At full speed, no write begins while `revision` has reached this. */
+  revisionMax = Infinity;
+  /** The revision of the last compaction that was requested. */
+  compactedRevision = 0;
   /** `fill` finds out whether the server has RangeStream. */
   streamedListMethod: ListMethod = "Range";
   private readonly stores: Record<"leases" | "nodes" | "pods" | "events", Store>;
@@ -82,7 +86,6 @@ export class KubernetesLoad {
   private readonly timers: NodeJS.Timeout[] = [];
   /** The revision at each tenth of a second since the last compaction's revision. */
   private readonly history: { atMs: number; revision: number }[] = [];
-  private compactedRevision = 0;
   private isClosed = false;
 
   /** The nth API server connects to the nth URL first. */
@@ -214,11 +217,6 @@ export class KubernetesLoad {
     }
   }
 
-  /** The revisions since that of the last compaction. */
-  get historyRevisions() {
-    return this.revision - this.compactedRevision;
-  }
-
   canCompact(ageSeconds: number) {
     return (this.history[this.historyIndexOf(ageSeconds)]?.revision ?? 0) > this.compactedRevision;
   }
@@ -288,7 +286,7 @@ export class KubernetesLoad {
 
   private tick() {
     if (this.options.fullSpeed === undefined) this.startDueWrites();
-    else if (this.pausedAtMs === undefined) this.startWritesInOrder();
+    else if (this.pausedAtMs === undefined && this.revision < this.revisionMax) this.startWritesInOrder();
     for (const channel of this.channels) channel.flush();
   }
 
