@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { AuthService, Code, ERRORS, KVService, type Status } from "@etcd-ts/proto";
-import { noop } from "../runtime/timers.ts";
+import { noop, nowMs } from "../runtime/timers.ts";
 import type { Channel } from "./channel.ts";
 import { isRecoverable } from "./recovery.ts";
 import { RequestError } from "./request-error.ts";
@@ -57,6 +57,31 @@ test("a single attempt reports the member's error, but still logs in again", asy
     const read = client.unary(KVService.methods.range, { key: Uint8Array.of(1) }, { isSingleAttempt: true });
     await assert.rejects(read, { message: rejection.message });
     assert.equal(attempts(), expected);
+  }
+});
+
+test("a connection failure just before the deadline is reported, although endpoints remain", async (t) => {
+  const channel: Channel = {
+    isReady: false,
+    open(_path, listener, { timeoutMs }) {
+      const failsAtMs = nowMs() + timeoutMs - 0.9;
+      const end = () => {
+        if (timeoutMs <= 1)
+          return listener.onStatus({ code: Code.DeadlineExceeded, text: "context deadline exceeded" }, true);
+        // No timer is precise enough.
+        while (nowMs() < failsAtMs);
+        listener.onStatus({ code: Code.Unavailable, text: 'connection error: desc = "refused"' }, true);
+      };
+      return { send: noop, end: () => queueMicrotask(end), stop: noop, pause: noop, resume: noop };
+    },
+    close: noop,
+  };
+  const client = new RpcClient({ endpoints: ["a", "b"], channel: () => channel, requireLeader: true });
+  t.after(() => client.close());
+  // The first calls are too slow to hit the last millisecond.
+  for (let i = 0; i < 10; i++) {
+    const read = client.unary(KVService.methods.range, { key: Uint8Array.of(1) }, { timeoutMs: 20 });
+    await assert.rejects(read, { reason: "unreachable" });
   }
 });
 

@@ -413,9 +413,9 @@ export class RpcClient {
           await outage.waitForEnd(signal, deadlineMs);
         else if (mustPause)
           await sleep(Math.min(this.retryDelayMs(pauses++), deadlineMs - nowMs()), signal, this.closed);
-        else continue;
         // An attempt with no time left would hide the cause, and turn "not applied" into "unknown".
-        if (this.options.requireLeader && deadlineMs - nowMs() < RETRY_DELAY_MS) throw asTimeout(error);
+        const attemptMsMin = Math.min(RETRY_DELAY_MS, timeoutMs / 10);
+        if (this.options.requireLeader && deadlineMs - nowMs() < attemptMsMin) throw asTimeout(error);
       }
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;
