@@ -25,6 +25,7 @@ export class WriteTimes {
   followers: readonly FollowerTimes[] = [];
   /** The last entry of this member's log. */
   lastIndex = 0;
+  private lastAppendedAtMs = 0;
   private positions: readonly FollowerPosition[] = [];
   /** The last entry of the append that is followed. 0 if the next append is to be followed. */
   private index = 0;
@@ -46,6 +47,7 @@ export class WriteTimes {
   onAppended(index: number): void {
     const nowMs = this.clock.nowMs();
     this.lastIndex = index;
+    this.lastAppendedAtMs = nowMs;
     for (const follower of this.followers) follower.onAppended(index, nowMs);
     if (this.index > 0) return;
     this.index = index;
@@ -74,7 +76,8 @@ export class WriteTimes {
   /** Called on the leader when more entries may be on the disks of other members. */
   onPositions(positions: readonly FollowerPosition[], ownId: bigint): void {
     if (positions !== this.positions) this.follow(positions, ownId);
-    for (const follower of this.followers) follower.onProgress(this.clock);
+    for (const follower of this.followers)
+      follower.onProgress(this.clock, this.lastIndex, this.lastAppendedAtMs);
   }
 
   /** Entries up to `index` are applied. Their responses are sent at the end of the turn. */
@@ -141,30 +144,25 @@ export class FollowerTimes {
   /** The last entry of the append that is followed. 0 if there is none. */
   private index = 0;
   private appendedAtMs = 0;
-  /** The leader's last append. */
-  private lastIndex = 0;
-  private lastAppendedAtMs = 0;
   /** The follower has every entry that was appended before this time. */
   private completeAtMs = 0;
 
   constructor(public position: FollowerPosition) {}
 
   onAppended(index: number, nowMs: number): void {
-    this.lastIndex = index;
-    this.lastAppendedAtMs = nowMs;
     if (this.index > 0) return;
     this.index = index;
     this.appendedAtMs = nowMs;
     this.completeAtMs = nowMs;
   }
 
-  /** Called when the position may have moved. */
-  onProgress(clock: Clock): void {
+  /** Called when the position may have moved, with the leader's last append. */
+  onProgress(clock: Clock, lastIndex: number, lastAppendedAtMs: number): void {
     if (this.index === 0 || this.position.match < this.index) return;
     this.durable.observe((clock.nowMs() - this.appendedAtMs) / 1000);
     this.completeAtMs = this.appendedAtMs;
-    this.index = this.position.match < this.lastIndex ? this.lastIndex : 0;
-    this.appendedAtMs = this.lastAppendedAtMs;
+    this.index = this.position.match < lastIndex ? lastIndex : 0;
+    this.appendedAtMs = lastAppendedAtMs;
   }
 
   /**
