@@ -77,17 +77,16 @@ test("only a check that compares with the cluster clears a recorded difference f
     position: async () => ({ clusterId: head!.clusterId, index: 0, revision: 4 }),
     hashKv: async () => ({ hash: 0, compactRevision: -1 }),
   };
-  await archive.recordDamage(timeline, "an earlier failure");
-  const options = { depth: "latest", records: true, cluster } as const;
-  assert.match(
-    (await withScratch((it) => checkBackup(archive, it, options))).problem!,
-    /differ at revision 4/,
-  );
-  await archive.recordDamage(timeline, "a later failure");
   const recording = ["--depth=all", "--record"];
-  assert.match((await check(url, ...recording)).problem, /only equal hashes/);
-  assert.equal((await check(url, ...recording, `--endpoints=${member.clientUrl}`)).code, 0);
-  assert.equal((await check(url, ...recording)).code, 0);
+  for (const depth of ["latest", "all"] as const) {
+    await archive.recordDamage(timeline, "an earlier failure");
+    const result = await withScratch((it) => checkBackup(archive, it, { depth, records: true, cluster }));
+    assert.match(result.problem!, /differ at revision 4/);
+    await archive.recordDamage(timeline, "a later failure");
+    assert.match((await check(url, ...recording)).problem, /only equal hashes/);
+    assert.equal((await check(url, ...recording, `--endpoints=${member.clientUrl}`)).code, 0);
+    assert.equal((await check(url, ...recording)).code, 0);
+  }
 });
 
 test("a local error is not damage, and is not recorded", async (t) => {

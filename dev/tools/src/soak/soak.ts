@@ -19,7 +19,7 @@ import { Tally } from "../bench/large-cluster/tally.ts";
 import { median } from "../bench/statistics.ts";
 import { log } from "../command.ts";
 import { advanceRaftIndex, advanceTransaction, transactionOf } from "./counters.ts";
-import { type Summarize, type Trend, trendOf } from "./trend.ts";
+import { peak, type Summarize, type Trend, trendOf } from "./trend.ts";
 
 const LOAD = { nodes: 2000, podBytes: 1000, apiServers: 1, listSeconds: 60 };
 const LIMITS = [2 ** 31, 2 ** 32];
@@ -39,7 +39,6 @@ const ABSENCE_MS_MAX = 3000;
 const LOG_INTERVAL_MS = 30_000;
 
 const MEGABYTE = 2 ** 20;
-const peak = (samples: number[]) => Math.max(...samples);
 /** Each resource with the growth that is noise. Only the file's peak is at a history of known length. */
 const RESOURCES: Record<string, [measure: (member: Member) => number, slack: number, Summarize]> = {
   "anonymous MB": [(member) => anonymousMbOf(member)!, 16, median],
@@ -152,7 +151,6 @@ class Soak {
     this.steps++;
     const pause = sleep(STEP_MS);
     await this.compact();
-    // If a random member were chosen, the size of a file would depend on how long it was passed over.
     if (this.defragments && this.steps % DEFRAGMENT_STEPS === 0)
       for (const member of this.members.all) await this.defragment(member);
     if (this.steps % BACKUP_STEPS === 0) await this.backUpWithLongHistory();

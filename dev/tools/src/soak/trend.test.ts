@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { median } from "../bench/statistics.ts";
-import { trendOf } from "./trend.ts";
+import { peak, trendOf } from "./trend.ts";
 
 /** A warm-up, and then a sawtooth that rises by `leak` with each sample. */
 function series(count: number, leak: number) {
@@ -9,8 +9,10 @@ function series(count: number, leak: number) {
 }
 
 test("a sawtooth after a warm-up is flat, and a planted leak below its teeth is not", () => {
-  assert.equal(trendOf(series(400, 0), 5, median).verdict, "flat");
-  assert.equal(trendOf(series(400, 0.3), 5, median).verdict, "grows");
+  for (const summarize of [median, peak]) {
+    assert.equal(trendOf(series(400, 0), 5, summarize).verdict, "flat");
+    assert.equal(trendOf(series(400, 0.3), 5, summarize).verdict, "grows");
+  }
 });
 
 test("too few samples show no trend", () => {

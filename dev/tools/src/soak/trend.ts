@@ -3,6 +3,8 @@
 /** Reduces the samples of a quarter to one figure. */
 export type Summarize = (samples: number[]) => number;
 
+export const peak: Summarize = (samples) => Math.max(...samples);
+
 export interface Trend {
   /** The figures of the second, third and last quarter. The first is the warm-up. */
   readonly quarters: readonly number[];
