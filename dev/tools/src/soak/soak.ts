@@ -19,7 +19,7 @@ import { Tally } from "../bench/large-cluster/tally.ts";
 import { median } from "../bench/statistics.ts";
 import { log } from "../command.ts";
 import { advanceRaftIndex, advanceTransaction, transactionOf } from "./counters.ts";
-import { peak, type Summarize, type Trend, trendOf } from "./trend.ts";
+import { peak, SAMPLES_PER_QUARTER_MIN, type Summarize, type Trend, trendOf } from "./trend.ts";
 
 const LOAD = { nodes: 2000, podBytes: 1000, apiServers: 1, listSeconds: 60 };
 const LIMITS = [2 ** 31, 2 ** 32];
@@ -28,7 +28,9 @@ const SHARE_WITH_FAULTS = 0.3;
 const [REVISIONS_BELOW, TRANSACTIONS_BELOW, STREAMS_BELOW] = [20_000, 5, 200_000];
 /** A step has one compaction. Every nth step has another operation too. */
 const STEP_MS = 1000;
-const [DEFRAGMENT_STEPS, BACKUP_STEPS, KILL_STEPS] = [7, 31, 11];
+const [DEFRAGMENT_STEPS, KILL_STEPS] = [7, 11];
+/** Each quarter of a trend needs a backup, because the file reaches its peak only then. */
+const BACKUP_STEPS = SAMPLES_PER_QUARTER_MIN;
 const RETAIN_SECONDS = 3;
 /**
  * The file keeps the size of its longest history. Without a bound, that would follow the speed of the

@@ -12,7 +12,7 @@ export interface Trend {
 }
 
 /** A quarter must span several cycles of garbage collection and defragmentation. */
-const SAMPLES_PER_QUARTER_MIN = 20;
+export const SAMPLES_PER_QUARTER_MIN = 31;
 const GROWTH_MAX = 0.1;
 
 /** A growth of up to `slack`, in the unit of the samples, is noise even if it exceeds a tenth. */
