@@ -57,6 +57,8 @@ export class Channel {
   /** The connection for new calls. */
   private current!: ChannelConnection;
   private readonly connections = new Set<ChannelConnection>();
+  /** The calls that wait for the successor of an exhausted connection, while there is such a wait. */
+  private waiting: (() => void)[] | undefined;
   private reconnection: NodeJS.Timeout | undefined;
   private isClosed = false;
 
@@ -94,8 +96,12 @@ export class Channel {
     for (const connection of this.connections) connection.flush();
   }
 
-  /** Starts a call with a small request. It fails at once without a connection. */
-  start(method: string, request: object, call: Call) {
+  /**
+   * Starts a call with a small request. It fails at once without a connection, unless the last one
+   * ran out of stream IDs, which is no fault of the server.
+   */
+  start(method: string, request: object, call: Call): void {
+    if (this.waiting !== undefined) return void this.waiting.push(() => this.start(method, request, call));
     if (!this.isReady) return call.onEnd("no connection");
     const [kind, type] = protobuf.schema.methods[`/etcdserverpb.${method}`]!;
     const message = protobuf.encode(type, request);
@@ -126,14 +132,25 @@ export class Channel {
     this.isClosed = true;
     clearTimeout(this.reconnection);
     for (const connection of this.connections) connection.destroy();
+    this.startWaiting();
+  }
+
+  private startWaiting() {
+    const { waiting = [] } = this;
+    this.waiting = undefined;
+    for (const start of waiting) start();
   }
 
   private connect() {
     const url = new URL(this.urls[this.endpoint++ % this.urls.length]!);
     const connection = new ChannelConnection(url, this.firstStreamId, {
       onRoom: () => this.onRoom(),
+      onReady: () => this.startWaiting(),
       onRetired: (isExhausted) => {
-        if (isExhausted) this.exhaustedConnections++;
+        if (isExhausted) {
+          this.exhaustedConnections++;
+          this.waiting = [];
+        } else this.startWaiting();
         if (!this.isClosed) this.reconnection = setTimeout(() => this.connect(), RECONNECT_MS);
       },
       onClosed: () => this.connections.delete(connection),
@@ -144,6 +161,7 @@ export class Channel {
 }
 
 interface ConnectionEvents {
+  onReady(): void;
   onRoom(): void;
   /** The connection takes no more calls. After a GOAWAY, the open ones continue. */
   onRetired(isExhausted: boolean): void;
@@ -297,9 +315,10 @@ class ChannelConnection {
       case RST_STREAM:
         return this.end(id, `RST_STREAM with code ${held.readUInt32BE(FRAME_HEADER_BYTES)}`);
       case SETTINGS:
-        if (this.state === "connecting") this.state = "ready";
         if (!(flags & ACK)) this.send(frame(SETTINGS, ACK, 0));
-        return;
+        if (this.state !== "connecting") return;
+        this.state = "ready";
+        return this.events.onReady();
       case PING:
         if (!(flags & ACK)) this.send(frame(PING, ACK, 0, held.subarray(FRAME_HEADER_BYTES, end)));
         return;
