@@ -85,6 +85,16 @@ test("a connection failure just before the deadline is reported, although endpoi
   }
 });
 
+test("a write is not repeated after a pause that leaves it little time", async (t) => {
+  const { client, attempts } = setUp(t, ERRORS.noLeader, { requireLeader: true });
+  const write = () => client.unary(KVService.methods.put, { key: Uint8Array.of(1) }, { timeoutMs: 32 });
+  // The first call can be too slow to have any time left.
+  for (let calls = 1; calls <= 3; calls++) {
+    await assert.rejects(write(), { outcome: "not-applied" });
+    assert.equal(attempts(), calls);
+  }
+});
+
 test("a persistent call outlasts a leader change whose code a proxy has replaced", async (t) => {
   for (const { message } of [ERRORS.leaderChanged, ERRORS.noLeader, ERRORS.timeout]) {
     const { client, attempts } = setUp(t, { code: Code.Unknown, message }, {});

@@ -128,6 +128,8 @@ const CONNECT_WAIT_MS = 100;
 const ATTEMPTS_MAX = 100;
 const RETRY_DELAY_MS = 25;
 const RETRY_DELAY_MS_MAX = 250;
+/** A retry with less time left would hide the cause, and turn "not applied" into "unknown". */
+const ATTEMPT_MS_MIN = 25;
 const NO_RESPONSE: Status = {
   code: Code.Internal,
   message: "cardinality violation: received no response message",
@@ -300,8 +302,7 @@ export class RpcClient {
       } catch (error) {
         const failure = credentials instanceof RotatingCredentials ? credentials.failure : undefined;
         if (failure === undefined || signal?.aborted || this.closed.aborted) throw error;
-        // An attempt with no time left would hide the cause, and turn "not applied" into "unknown".
-        if (deadlineMs - nowMs() < RETRY_DELAY_MS) throw failure;
+        if (deadlineMs - nowMs() < ATTEMPT_MS_MIN) throw failure;
       }
     }
   }
@@ -409,12 +410,13 @@ export class RpcClient {
           mustPause = attempt % (Math.floor(this.pool.endpoints.length / 2) + 1) === 0;
         }
         const { outage } = this.monitor;
-        if (requireLeader && !isPinned && !error.isUnsent && outage.isOngoing)
-          await outage.waitForEnd(signal, deadlineMs);
+        const awaitsLeader = requireLeader && !isPinned && !error.isUnsent && outage.isOngoing;
+        if (awaitsLeader) await outage.waitForEnd(signal, deadlineMs);
         else if (mustPause)
           await sleep(Math.min(this.retryDelayMs(pauses++), deadlineMs - nowMs()), signal, this.closed);
-        // An attempt with no time left would hide the cause, and turn "not applied" into "unknown".
-        const attemptMsMin = Math.min(RETRY_DELAY_MS, timeoutMs / 10);
+        // A call with a short timeout must still be able to try the next endpoint at once.
+        const attemptMsMin =
+          awaitsLeader || mustPause ? ATTEMPT_MS_MIN : Math.min(ATTEMPT_MS_MIN, timeoutMs / 10);
         if (this.options.requireLeader && deadlineMs - nowMs() < attemptMsMin) throw asTimeout(error);
       }
     } catch (error) {
