@@ -63,11 +63,14 @@ test("a check does not clear a failure that is recorded while it runs", async (t
     position: async () => ({ clusterId: head!.clusterId, index: 0, revision: 4 }),
     hashKv: () => archive.recordDamage(timeline, "found by another").then(() => "compacted" as const),
   };
-  const result = await withScratch((it) =>
-    checkBackup(archive, it, { depth: "all", records: true, cluster }),
-  );
-  assert.match(result.problem!, /recorded during this check: found by another/);
-  assert.equal((await archive.lastCheck(timeline)).failure, "found by another");
+  // The second time, the same failure is recorded already.
+  for (let i = 0; i < 2; i++) {
+    const result = await withScratch((it) =>
+      checkBackup(archive, it, { depth: "all", records: true, cluster }),
+    );
+    assert.match(result.problem!, /recorded during this check: found by another/);
+    assert.equal((await archive.lastCheck(timeline)).failure, "found by another");
+  }
 });
 
 test("only a check that compares with the cluster clears a recorded difference from it", async (t) => {
@@ -87,6 +90,16 @@ test("only a check that compares with the cluster clears a recorded difference f
     assert.equal((await check(url, ...recording, `--endpoints=${member.clientUrl}`)).code, 0);
     assert.equal((await check(url, ...recording)).code, 0);
   }
+});
+
+test("only a check that compares with the cluster replaces a damaged check record", async (t) => {
+  const { url, member, archive } = await backedUp(t);
+  const { timeline } = (await archive.catalogs())[0]!;
+  await archive.store.put(`${timeline}/check`, [Buffer.alloc(100)]);
+  const recording = ["--depth=all", "--record"];
+  assert.match((await check(url, ...recording)).problem, /only equal hashes/);
+  assert.equal((await check(url, ...recording, `--endpoints=${member.clientUrl}`)).code, 0);
+  assert.equal((await archive.lastCheck(timeline)).failure, undefined);
 });
 
 test("a local error is not damage, and is not recorded", async (t) => {

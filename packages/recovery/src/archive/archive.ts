@@ -199,11 +199,11 @@ export class Archive {
     await this.store.put(path, this.authenticator.tagged(path, [Buffer.from(`${JSON.stringify(record)}\n`)]));
   }
 
-  /** A record that is not authentic counts as a failure, because it may have been one. */
+  /** A record that is not authentic counts as the worst failure, because it may have been that. */
   async lastCheck(timeline: string): Promise<CheckRecord> {
     const record = await this.readRecord<CheckRecord>(`${timeline}/check`).catch((error) => {
-      if (error instanceof DamageError) return { passedAtMs: 0, failure: error.message };
-      throw error;
+      if (!(error instanceof DamageError)) throw error;
+      return { passedAtMs: 0, failure: error.message, differsFromCluster: true } as const;
     });
     return record ?? { passedAtMs: 0 };
   }
@@ -213,6 +213,7 @@ export class Archive {
       ...(await this.lastCheck(timeline)),
       ...(differsFromCluster && { differsFromCluster }),
       failure,
+      failedAtMs: Date.now(),
     };
     await this.writeRecord(`${timeline}/check`, record);
   }

@@ -79,7 +79,9 @@ export interface CheckRecord {
   readonly passedAtMs: number;
   /** The damage that was found since then. */
   readonly failure?: string;
-  /** Whether a hash has differed from the cluster's since then. Later failures do not reset it. */
+  /** When it was last found, in Unix time. This tells two findings of the same damage apart. */
+  readonly failedAtMs?: number;
+  /** Whether a hash may have differed from the cluster's since then. Later failures do not reset it. */
   readonly differsFromCluster?: true;
 }
 

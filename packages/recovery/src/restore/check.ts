@@ -84,7 +84,7 @@ export async function check(archive: Archive, scratch: Scratch, options: CheckOp
       );
     if (isHashEqual === undefined && recorded.differsFromCluster)
       throw new DamageError(
-        "an earlier check found that the backup and the cluster differ, and only equal hashes (--endpoints) can clear that",
+        `the backup may differ from the cluster, and only equal hashes (--endpoints) can clear that; the last failure was: ${recorded.failure}`,
       );
     if (options.records && options.depth === "all")
       await archive.writeRecord(`${timeline}/check`, { passedAtMs: Date.now() } satisfies CheckRecord);
