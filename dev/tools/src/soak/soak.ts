@@ -28,9 +28,8 @@ const SHARE_WITH_FAULTS = 0.3;
 const [REVISIONS_BELOW, TRANSACTIONS_BELOW, STREAMS_BELOW] = [20_000, 5, 200_000];
 /** A step has one compaction. Every nth step has another operation too. */
 const STEP_MS = 1000;
-const [DEFRAGMENT_STEPS, KILL_STEPS] = [7, 11];
-/** Each quarter of a trend needs a backup, because the file reaches its peak only then. */
-const BACKUP_STEPS = SAMPLES_PER_QUARTER_MIN;
+const [DEFRAGMENT_STEPS, KILL_STEPS, BACKUP_STEPS] = [7, 11, 31];
+assert.ok(BACKUP_STEPS <= SAMPLES_PER_QUARTER_MIN, "each quarter of a trend needs the peak of a backup");
 const RETAIN_SECONDS = 3;
 /**
  * The file keeps the size of its longest history. Without a bound, that would follow the speed of the
