@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
 import { ours, runCommand, scratch } from "@etcd-ts/harness";
@@ -95,7 +96,7 @@ test("only a check that compares with the cluster clears a recorded difference f
 test("only a check that compares with the cluster replaces a damaged check record", async (t) => {
   const { url, member, archive } = await backedUp(t);
   const { timeline } = (await archive.catalogs())[0]!;
-  await archive.store.put(`${timeline}/check`, [Buffer.alloc(100)]);
+  await archive.store.put(`${timeline}/check`, Readable.from([Buffer.alloc(100)]));
   const recording = ["--depth=all", "--record"];
   assert.match((await check(url, ...recording)).problem, /only equal hashes/);
   assert.equal((await check(url, ...recording, `--endpoints=${member.clientUrl}`)).code, 0);
