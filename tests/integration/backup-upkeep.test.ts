@@ -87,6 +87,7 @@ test("only a check that compares with the cluster clears a recorded difference f
     const result = await withScratch((it) => checkBackup(archive, it, { depth, records: true, cluster }));
     assert.match(result.problem!, /differ at revision 4/);
     await archive.recordDamage(timeline, "a later failure");
+    await assert.rejects(backup("restore-cluster", url), /a later failure; any snapshot may differ/);
     assert.match((await check(url, ...recording)).problem, /only equal hashes/);
     assert.equal((await check(url, ...recording, `--endpoints=${member.clientUrl}`)).code, 0);
     assert.equal((await check(url, ...recording)).code, 0);
@@ -98,9 +99,29 @@ test("only a check that compares with the cluster replaces a damaged check recor
   const { timeline } = (await archive.catalogs())[0]!;
   await archive.store.put(`${timeline}/check`, Readable.from([Buffer.alloc(100)]));
   const recording = ["--depth=all", "--record"];
-  assert.match((await check(url, ...recording)).problem, /only equal hashes/);
+  assert.match((await check(url, ...recording)).problem, /reaches revision 4.*only equal hashes/);
+  assert.equal((await backup("restore", url, output(), "--insecure-skip-verify")).revision, 4);
   assert.equal((await check(url, ...recording, `--endpoints=${member.clientUrl}`)).code, 0);
   assert.equal((await archive.lastCheck(timeline)).failure, undefined);
+});
+
+test("after damage before the newest snapshot, the advice leads to the newest revision", async (t) => {
+  const { url, member } = await backedUp(t);
+  const recording = ["--depth=all", "--record"];
+  writeFileSync(filesOf(url, /\d{16}-\d+-3-/)[0]!, "damage");
+  assert.match((await check(url, ...recording)).problem, /last restorable point is revision 2 /);
+  await backup("snapshot", url);
+  await archived(member, await put(member, "key"));
+  await member.server.stop();
+
+  const { stderr } = await runCommand(ours("etcdutl"), ["backup", "restore-cluster", url]);
+  assert.doesNotMatch(stderr, /last restorable point/);
+  const [, snapshot] = /\((\S+) restores revision 5\)/.exec(stderr) ?? assert.fail(stderr);
+  assert.equal(
+    (await backup("restore-cluster", url, `--from-snapshot=${snapshot}`, "--dry-run")).revision,
+    5,
+  );
+  assert((await check(url, "--depth=all")).problem.endsWith(`may be restorable from ${snapshot}`));
 });
 
 test("a local error is not damage, and is not recorded", async (t) => {

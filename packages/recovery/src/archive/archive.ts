@@ -192,7 +192,12 @@ export class Archive {
     const content = await this.store.get(path);
     if (content === undefined) return undefined;
     const bytes = await concatenated(this.authenticator.checked(path, content), RECORD_BYTES_MAX);
-    return JSON.parse(bytes.toString());
+    try {
+      return JSON.parse(bytes.toString());
+    } catch {
+      // Damage gets this far only if tags are not verified.
+      throw new DamageError(`${path} is damaged: it is not JSON`);
+    }
   }
 
   async writeRecord(path: string, record: object): Promise<void> {
@@ -206,6 +211,12 @@ export class Archive {
       return { passedAtMs: 0, failure: error.message, differsFromCluster: true } as const;
     });
     return record ?? { passedAtMs: 0 };
+  }
+
+  /** Describes what the checks have found since the last one that passed. Undefined if nothing. */
+  async checkFailure(timeline: string): Promise<string | undefined> {
+    const { failure, differsFromCluster } = await this.lastCheck(timeline);
+    return differsFromCluster ? `${failure}; any snapshot may differ from the cluster` : failure;
   }
 
   async recordDamage(timeline: string, failure: string, differsFromCluster = false): Promise<void> {

@@ -4,7 +4,18 @@
  */
 
 /** A file was read completely, and is wrong; or a restore needs a file that does not exist. */
-export class DamageError extends Error {}
+export class DamageError extends Error {
+  /**
+   * @param finding What is wrong with the files.
+   * @param advice What can still be restored. The next snapshot changes that, so it is not recorded.
+   */
+  constructor(
+    readonly finding: string,
+    advice?: string,
+  ) {
+    super(advice === undefined ? finding : `${finding}; ${advice}`);
+  }
+}
 
 /** The storage did not deliver what was asked for. */
 export class StorageError extends Error {}

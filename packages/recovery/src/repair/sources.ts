@@ -58,7 +58,7 @@ export async function fetchBackup(
   } finally {
     replica.close();
   }
-  const { failure: checkFailure } = await archive.lastCheck(catalog.timeline);
+  const checkFailure = await archive.checkFailure(catalog.timeline);
   return { kind: "backup", timeline: catalog.timeline, index, checkFailure };
 }
 

@@ -63,7 +63,7 @@ export async function check(archive: Archive, scratch: Scratch, options: CheckOp
     async function recordDamage(error: unknown, differsFromCluster = false): Promise<never> {
       if (options.records && error instanceof DamageError)
         await archive
-          .recordDamage(catalog.timeline, error.message, differsFromCluster)
+          .recordDamage(catalog.timeline, error.finding, differsFromCluster)
           .catch((cause) => options.onWarning?.(`cannot record the failure: ${errorMessage(cause)}`));
       throw error;
     }
@@ -84,7 +84,7 @@ export async function check(archive: Archive, scratch: Scratch, options: CheckOp
       );
     if (isHashEqual === undefined && recorded.differsFromCluster)
       throw new DamageError(
-        `the backup may differ from the cluster, and only equal hashes (--endpoints) can clear that; the last failure was: ${recorded.failure}`,
+        `the replay reaches revision ${replayed.digest.revision}, but the backup may differ from the cluster, and only equal hashes (--endpoints) can clear that; the last failure was: ${recorded.failure}`,
       );
     if (options.records && options.depth === "all")
       await archive.writeRecord(`${timeline}/check`, { passedAtMs: Date.now() } satisfies CheckRecord);

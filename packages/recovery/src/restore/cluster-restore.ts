@@ -47,7 +47,9 @@ export async function consentToRestore(archive: Archive, scratch: Scratch, optio
   const restored = await restoreDatabase(archive, catalogs, scratch, options);
   const suspicion = restored.hasCorruptAlarm ? "a CORRUPT alarm is active" : restored.checkFailure;
   if (suspicion !== undefined && options.fromSnapshot === undefined)
-    throw new Error(`the snapshot may be corrupt, so choose one with --from-snapshot: ${suspicion}`);
+    throw new Error(
+      `the snapshot may be corrupt, so choose one with --from-snapshot (${restored.snapshot} restores revision ${restored.revision}): ${suspicion}`,
+    );
   const named = restored.voters.map(({ id, peerUrls }) => ({ name: hex(id), peerUrls }));
   const members = options.members ?? named;
   const token = newTimeline(catalogs, options.id ?? randomId());

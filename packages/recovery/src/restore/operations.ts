@@ -62,7 +62,7 @@ export async function restoreDatabase(
   const catalog = chooseTimeline(catalogs, options.timeline, options.target);
   const bumped = options.newRevision ?? (options.bump > 0 ? highestRevision(catalogs) + options.bump : 0);
   if (bumped > 2 ** 52) throw new Error("the bumped revision is too large");
-  const { failure: checkFailure } = await archive.lastCheck(catalog.timeline);
+  const checkFailure = await archive.checkFailure(catalog.timeline);
   const target = options.target ?? endOf(catalog);
   const { replica, timeMs, snapshot } = await replayTo(archive, catalog, target, disk, path, options);
   try {

@@ -1,6 +1,6 @@
 /**
  * Replays a timeline from one of its snapshots. It either reaches its target with every check
- * passed, or throws. A `DamageError` names the last restorable point.
+ * passed, or throws. A `DamageError` names the last point that it can restore.
  */
 
 import { assert, firstIndex, toError } from "@etcd-ts/base";
@@ -206,10 +206,14 @@ export class Playback {
 
   private failure(reason: string, soundIndex: number): DamageError {
     const point = this.points.findLast(({ last }) => last <= soundIndex);
+    if (point === undefined) return new DamageError(reason);
+    const reach = `${pointText(point)}, which --revision selects`;
+    const later = this.catalog.snapshots.findLast(({ last }) => last > point.last);
     return new DamageError(
-      point
-        ? `${reason}; the last restorable point is ${pointText(point)}, which --revision selects`
-        : reason,
+      reason,
+      later
+        ? `this replay ends at ${reach}, but later points may be restorable from ${later.path}`
+        : `the last restorable point is ${reach}`,
     );
   }
 }
