@@ -87,7 +87,10 @@ test("only a check that compares with the cluster clears a recorded difference f
     const result = await withScratch((it) => checkBackup(archive, it, { depth, records: true, cluster }));
     assert.match(result.problem!, /differ at revision 4/);
     await archive.recordDamage(timeline, "a later failure");
-    await assert.rejects(backup("restore-cluster", url), /a later failure; any snapshot may differ/);
+    await assert.rejects(
+      backup("restore-cluster", url),
+      /differ at revision 4; a later failure; any snapshot/,
+    );
     assert.match((await check(url, ...recording)).problem, /only equal hashes/);
     assert.equal((await check(url, ...recording, `--endpoints=${member.clientUrl}`)).code, 0);
     assert.equal((await check(url, ...recording)).code, 0);
@@ -110,18 +113,16 @@ test("after damage before the newest snapshot, the advice leads to the newest re
   const recording = ["--depth=all", "--record"];
   writeFileSync(filesOf(url, /\d{16}-\d+-3-/)[0]!, "damage");
   assert.match((await check(url, ...recording)).problem, /last restorable point is revision 2 /);
-  await backup("snapshot", url);
+  const { file } = await backup("snapshot", url);
   await archived(member, await put(member, "key"));
   await member.server.stop();
 
   const { stderr } = await runCommand(ours("etcdutl"), ["backup", "restore-cluster", url]);
   assert.doesNotMatch(stderr, /last restorable point/);
-  const [, snapshot] = /\((\S+) restores revision 5\)/.exec(stderr) ?? assert.fail(stderr);
-  assert.equal(
-    (await backup("restore-cluster", url, `--from-snapshot=${snapshot}`, "--dry-run")).revision,
-    5,
-  );
-  assert((await check(url, "--depth=all")).problem.endsWith(`may be restorable from ${snapshot}`));
+  assert.match(stderr, /the oldest with which --dry-run reaches revision 5/);
+  const from = (path: string) => backup("restore-cluster", url, `--from-snapshot=${path}`, "--dry-run");
+  await assert.rejects(from(filesOf(url, /db\.gz$/)[0]!), /may reach further with a later snapshot/);
+  assert.equal((await from(file)).revision, 5);
 });
 
 test("a local error is not damage, and is not recorded", async (t) => {

@@ -165,9 +165,12 @@ test("a corrupt snapshot fails the verification, and a restore can start before 
     JSON.parse((await restore("first", `--from-snapshot=${first}`, "-w=json")).stdout).hasCorruptAlarm,
     true,
   );
+  const dryRun = await backup("restore-cluster", `--from-snapshot=${first}`, "--dry-run", "-w=json");
   assert.match(
     (await backup("restore-cluster")).stderr,
-    /may be corrupt, so choose one with --from-snapshot/,
+    new RegExp(
+      `may be corrupt, so choose one with --from-snapshot .the oldest .* ${JSON.parse(dryRun.stdout).revision}\\): a CORRUPT alarm .* log differs`,
+    ),
   );
   const isCorrupt = (name: string) => readFileSync(join(outputs, name)).includes(CHANGED);
   assert.deepEqual([isCorrupt("newest"), isCorrupt("first")], [true, false]);

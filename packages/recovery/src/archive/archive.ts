@@ -41,6 +41,7 @@ const FORMAT = 2;
 const chunkSize = 256 * 1024;
 const SAMPLE_BYTES = 16 * 1024;
 const RECORD_BYTES_MAX = 1024 * 1024;
+const EARLIER_FAILURES_MAX = 8;
 const SECRET_CHARACTERS_MIN = 32;
 const RETRY_DELAYS_MS = [100, 400, 1500];
 
@@ -215,13 +216,20 @@ export class Archive {
 
   /** Describes what the checks have found since the last one that passed. Undefined if nothing. */
   async checkFailure(timeline: string): Promise<string | undefined> {
-    const { failure, differsFromCluster } = await this.lastCheck(timeline);
-    return differsFromCluster ? `${failure}; any snapshot may differ from the cluster` : failure;
+    const { failure, earlierFailures = [], differsFromCluster } = await this.lastCheck(timeline);
+    if (failure === undefined) return undefined;
+    const findings = [...new Set([...earlierFailures, failure])];
+    if (differsFromCluster) findings.push("any snapshot may differ from the cluster");
+    return findings.join("; ");
   }
 
   async recordDamage(timeline: string, failure: string, differsFromCluster = false): Promise<void> {
+    const previous = await this.lastCheck(timeline);
+    const earlier = new Set(previous.earlierFailures);
+    if (previous.failure !== undefined && earlier.size < EARLIER_FAILURES_MAX) earlier.add(previous.failure);
     const record: CheckRecord = {
-      ...(await this.lastCheck(timeline)),
+      ...previous,
+      earlierFailures: [...earlier],
       ...(differsFromCluster && { differsFromCluster }),
       failure,
       failedAtMs: Date.now(),

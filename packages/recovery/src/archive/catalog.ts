@@ -81,6 +81,8 @@ export interface CheckRecord {
   readonly failure?: string;
   /** When it was last found, in Unix time. This tells two findings of the same damage apart. */
   readonly failedAtMs?: number;
+  /** The first few findings that `failure` has replaced. They may be the graver ones. */
+  readonly earlierFailures?: readonly string[];
   /** Whether a hash may have differed from the cluster's since then. Later failures do not reset it. */
   readonly differsFromCluster?: true;
 }

@@ -45,10 +45,12 @@ export interface ConsentOptions extends RestoreOptions {
 export async function consentToRestore(archive: Archive, scratch: Scratch, options: ConsentOptions) {
   const catalogs = await archive.catalogs();
   const restored = await restoreDatabase(archive, catalogs, scratch, options);
-  const suspicion = restored.hasCorruptAlarm ? "a CORRUPT alarm is active" : restored.checkFailure;
-  if (suspicion !== undefined && options.fromSnapshot === undefined)
+  const suspicions = [restored.hasCorruptAlarm && "a CORRUPT alarm is active", restored.checkFailure];
+  const suspicion = suspicions.filter(Boolean).join("; ");
+  // A snapshot copies the faults of the database, and the log does not, so the oldest is the safest.
+  if (suspicion !== "" && options.fromSnapshot === undefined)
     throw new Error(
-      `the snapshot may be corrupt, so choose one with --from-snapshot (${restored.snapshot} restores revision ${restored.revision}): ${suspicion}`,
+      `the snapshot may be corrupt, so choose one with --from-snapshot (the oldest with which --dry-run reaches revision ${restored.revision}): ${suspicion}`,
     );
   const named = restored.voters.map(({ id, peerUrls }) => ({ name: hex(id), peerUrls }));
   const members = options.members ?? named;

@@ -110,7 +110,7 @@ export class Playback {
         for (const batch of segment.batches) isDone ||= this.applyBatch(replica, batch);
       } catch (error) {
         if (!(error instanceof DamageError)) throw error;
-        throw this.failure(`cannot replay ${file.path}: ${error.message}`, file.first - 1);
+        throw this.failure(`cannot replay ${file.path}: ${error.message}`, file.first - 1, true);
       }
     }
     const isAtEnd = replica.index >= this.points.at(-1)!.last;
@@ -204,15 +204,22 @@ export class Playback {
     });
   }
 
-  private failure(reason: string, soundIndex: number): DamageError {
+  /** `--revision` loses writes, so the advice says where another snapshot may avoid that. */
+  private failure(reason: string, soundIndex: number, mayBeCorrupt = false): DamageError {
     const point = this.points.findLast(({ last }) => last <= soundIndex);
     if (point === undefined) return new DamageError(reason);
+    const { snapshots } = this.catalog;
+    const others = [
+      mayBeCorrupt &&
+        snapshots.some(({ last }) => last < this.snapshot.last) &&
+        `an earlier snapshot, in case ${this.snapshot.path} is corrupt`,
+      snapshots.some(({ last }) => last > point.last) && "a later snapshot, if one is sound",
+    ].filter((text) => text !== false);
     const reach = `${pointText(point)}, which --revision selects`;
-    const later = this.catalog.snapshots.findLast(({ last }) => last > point.last);
     return new DamageError(
       reason,
-      later
-        ? `this replay ends at ${reach}, but later points may be restorable from ${later.path}`
+      others.length > 0
+        ? `this replay ends at ${reach}, but --from-snapshot may reach further with ${others.join(", or ")}`
         : `the last restorable point is ${reach}`,
     );
   }
