@@ -119,7 +119,7 @@ test("after damage before the newest snapshot, the advice leads to the newest re
 
   const { stderr } = await runCommand(ours("etcdutl"), ["backup", "restore-cluster", url]);
   assert.doesNotMatch(stderr, /last restorable point/);
-  assert.match(stderr, /the oldest with which --dry-run reaches revision 5/);
+  assert.match(stderr, /less than revision 5 loses writes/);
   const from = (path: string) => backup("restore-cluster", url, `--from-snapshot=${path}`, "--dry-run");
   await assert.rejects(from(filesOf(url, /db\.gz$/)[0]!), /may reach further with a later snapshot/);
   assert.equal((await from(file)).revision, 5);

@@ -169,7 +169,7 @@ test("a corrupt snapshot fails the verification, and a restore can start before 
   assert.match(
     (await backup("restore-cluster")).stderr,
     new RegExp(
-      `may be corrupt, so choose one with --from-snapshot .the oldest .* ${JSON.parse(dryRun.stdout).revision}\\): a CORRUPT alarm .* log differs`,
+      `may be corrupt, so choose one with --from-snapshot .* revision ${JSON.parse(dryRun.stdout).revision} loses writes.: a CORRUPT alarm .* log differs`,
     ),
   );
   const isCorrupt = (name: string) => readFileSync(join(outputs, name)).includes(CHANGED);

@@ -175,7 +175,7 @@ function mustMatchSnapshot(replayed: Digest, found: Digest, path: string): void 
     mustMatch(replayed, found);
   } catch (error) {
     throw new DamageError(
-      `the replayed log differs from ${path}: ${errorMessage(error)}; later snapshots may have the same fault, so pass an earlier one to --from-snapshot`,
+      `the replayed log differs from ${path}: ${errorMessage(error)}; either that snapshot or the one before it is corrupt, and their neighbors may be`,
     );
   }
 }

@@ -47,10 +47,10 @@ export async function consentToRestore(archive: Archive, scratch: Scratch, optio
   const restored = await restoreDatabase(archive, catalogs, scratch, options);
   const suspicions = [restored.hasCorruptAlarm && "a CORRUPT alarm is active", restored.checkFailure];
   const suspicion = suspicions.filter(Boolean).join("; ");
-  // A snapshot copies the faults of the database, and the log does not, so the oldest is the safest.
+  // No snapshot is recommended, because a difference does not show which side is corrupt.
   if (suspicion !== "" && options.fromSnapshot === undefined)
     throw new Error(
-      `the snapshot may be corrupt, so choose one with --from-snapshot (the oldest with which --dry-run reaches revision ${restored.revision}): ${suspicion}`,
+      `the snapshot may be corrupt, so choose one with --from-snapshot (one that reaches less than revision ${restored.revision} loses writes): ${suspicion}`,
     );
   const named = restored.voters.map(({ id, peerUrls }) => ({ name: hex(id), peerUrls }));
   const members = options.members ?? named;

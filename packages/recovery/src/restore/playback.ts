@@ -208,7 +208,8 @@ export class Playback {
   private failure(reason: string, soundIndex: number, mayBeCorrupt = false): DamageError {
     const point = this.points.findLast(({ last }) => last <= soundIndex);
     if (point === undefined) return new DamageError(reason);
-    const { snapshots } = this.catalog;
+    const { by, value } = this.target;
+    const snapshots = this.catalog.snapshots.filter((file) => file[by] <= value);
     const others = [
       mayBeCorrupt &&
         snapshots.some(({ last }) => last < this.snapshot.last) &&
