@@ -123,6 +123,8 @@ test("after damage before the newest snapshot, the advice leads to the newest re
   const from = (path: string) => backup("restore-cluster", url, `--from-snapshot=${path}`, "--dry-run");
   await assert.rejects(from(filesOf(url, /db\.gz$/)[0]!), /may reach further with a later snapshot/);
   assert.equal((await from(file)).revision, 5);
+  rmSync(filesOf(url, /\d{16}-\d+-4-.*log/)[0]!);
+  assert.match((await check(url, "--depth=all")).problem, /may reach further with a later snapshot/);
 });
 
 test("a local error is not damage, and is not recorded", async (t) => {

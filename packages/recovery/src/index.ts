@@ -38,6 +38,7 @@ export {
   type Restored,
   type RevisionSummary,
   restore,
+  suspicionOf,
   withScratch,
 } from "./restore/operations.ts";
 export { type RestoredCluster, writeRestored } from "./restore/restored-member.ts";

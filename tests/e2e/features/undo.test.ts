@@ -19,6 +19,7 @@ import {
   withoutUpstream,
 } from "@etcd-ts/harness";
 import { applyUndo, planUndo } from "@etcd-ts/ops/undo";
+import { Archive } from "@etcd-ts/recovery";
 import { backup, newKeys, newLocation } from "../../fixtures/backup-calls.ts";
 
 const KEYS = process.env.ETCD_TS_LONG ? 100_000 : 2000;
@@ -362,6 +363,24 @@ test("a restored cluster with new IDs can use its parent's backup, up to the res
   await assert.rejects(undo("--revision=5", ...words), /descends from its revision 4/);
   await undo("--revision=3", ...words);
   assert.deepEqual(await contents(etcd), { inherited: "old" });
+});
+
+test("a backup that has failed a check is a source only through a restored file", async (t) => {
+  const { etcd, undo, url, archived } = await startWithBackup(t);
+  await putAll(etcd, "suspect");
+  await archived(await deleteApp(etcd));
+  await compact(etcd);
+  const archive = await Archive.open(url);
+  await archive.recordDamage((await archive.catalogs())[0]!.timeline, "a finding");
+  await assert.rejects(
+    undo("--revision=3", `--from-backup=${url}`, "--yes"),
+    /may be corrupt: a finding.*--bump-revision=0, the revision of this command/,
+  );
+  assert.deepEqual(await contents(etcd), {});
+  const file = join(scratch(), "restored.db");
+  await backup("restore", url, file, "--revision=3", "--bump-revision=0");
+  await undo("--revision=3", "--prefix", "/app/", `--from-snapshot=${file}`, "--yes");
+  assert.deepEqual(await contents(etcd), { suspect: "old" });
 });
 
 test("an undo checks the secret of a backup", async (t) => {

@@ -115,6 +115,12 @@ async function openBackup(
       throw new Error(
         `the source is not from this cluster's history: the backup does not show that cluster ${clusterId} descends from its revision ${revision}; to use it anyway, pass --timeline=${restored.timeline}`,
       );
+    // An undo writes to every member, so no later comparison of hashes would find a corrupt value.
+    const suspicion = backup.suspicionOf(restored);
+    if (suspicion !== undefined)
+      throw new Error(
+        `the backup may be corrupt: ${suspicion}; run "etcdutl backup restore" with --bump-revision=0, the revision of this command and a sound --from-snapshot, and use its file as the source`,
+      );
     let last = revision;
     await backup
       .findChanges(archive, {

@@ -214,15 +214,6 @@ export class Archive {
     return record ?? { passedAtMs: 0 };
   }
 
-  /** Describes what the checks have found since the last one that passed. Undefined if nothing. */
-  async checkFailure(timeline: string): Promise<string | undefined> {
-    const { failure, earlierFailures = [], differsFromCluster } = await this.lastCheck(timeline);
-    if (failure === undefined) return undefined;
-    const findings = [...new Set([...earlierFailures, failure])];
-    if (differsFromCluster) findings.push("any snapshot may differ from the cluster");
-    return findings.join("; ");
-  }
-
   async recordDamage(timeline: string, failure: string, differsFromCluster = false): Promise<void> {
     const previous = await this.lastCheck(timeline);
     const earlier = new Set(previous.earlierFailures);

@@ -87,6 +87,14 @@ export interface CheckRecord {
   readonly differsFromCluster?: true;
 }
 
+/** Describes what the checks have found since the last one that passed. Undefined if nothing. */
+export function findingsOf({ failure, earlierFailures = [], differsFromCluster }: CheckRecord) {
+  if (failure === undefined) return undefined;
+  const findings = [...new Set([...earlierFailures, failure])];
+  if (differsFromCluster) findings.push("any snapshot may differ from the cluster");
+  return findings.join("; ");
+}
+
 /** The authentic files of a timeline, each kind in ascending order. */
 export interface Catalog {
   readonly timeline: string;

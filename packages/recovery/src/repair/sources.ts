@@ -4,7 +4,7 @@ import { hex } from "@etcd-ts/server";
 import { BUCKETS, createDatabase, listWalSnapshots } from "@etcd-ts/storage";
 import type { Archive } from "../archive/archive.ts";
 import { fingerprintIn } from "../archive/batch.ts";
-import { ancestorsOf, type Begun, isBegun } from "../archive/catalog.ts";
+import { ancestorsOf, type Begun, findingsOf, isBegun } from "../archive/catalog.ts";
 import type { Provenance } from "../decisions/repair.ts";
 import { replayTo } from "../restore/operations.ts";
 import type { ReplayHooks } from "../restore/playback.ts";
@@ -58,7 +58,7 @@ export async function fetchBackup(
   } finally {
     replica.close();
   }
-  const checkFailure = await archive.checkFailure(catalog.timeline);
+  const checkFailure = findingsOf(await archive.lastCheck(catalog.timeline));
   return { kind: "backup", timeline: catalog.timeline, index, checkFailure };
 }
 

@@ -7,7 +7,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { errorMessage } from "@etcd-ts/base";
 import type { Archive } from "../archive/archive.ts";
-import type { Begun, CheckRecord } from "../archive/catalog.ts";
+import { type Begun, type CheckRecord, findingsOf } from "../archive/catalog.ts";
 import { DamageError } from "../archive/errors.ts";
 import { chooseTimeline } from "../decisions/restore.ts";
 import type { KeyValueHash } from "../decisions/verdict.ts";
@@ -80,11 +80,11 @@ export async function check(archive: Archive, scratch: Scratch, options: CheckOp
       throw new DamageError(`a failure was recorded during this check: ${recorded.failure}`);
     if (options.depth === "latest" && recorded.failure !== undefined)
       throw new DamageError(
-        `an earlier check failed, and only one of --depth=all can clear that: ${recorded.failure}`,
+        `an earlier check failed, and only one of --depth=all can clear that: ${findingsOf(recorded)}`,
       );
     if (isHashEqual === undefined && recorded.differsFromCluster)
       throw new DamageError(
-        `the replay reaches revision ${replayed.digest.revision}, but the backup may differ from the cluster, and only equal hashes (--endpoints) can clear that; the last failure was: ${recorded.failure}`,
+        `the replay reaches revision ${replayed.digest.revision}, but the backup may differ from the cluster, and only equal hashes (--endpoints) can clear that: ${findingsOf(recorded)}`,
       );
     if (options.records && options.depth === "all")
       await archive.writeRecord(`${timeline}/check`, { passedAtMs: Date.now() } satisfies CheckRecord);

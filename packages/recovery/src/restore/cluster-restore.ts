@@ -27,7 +27,7 @@ import {
   type PeerReport,
   type StartDecision,
 } from "../decisions/empty-start.ts";
-import { type RestoreOptions, restoreDatabase, type Scratch } from "./operations.ts";
+import { type RestoreOptions, restoreDatabase, type Scratch, suspicionOf } from "./operations.ts";
 import { writeRestored } from "./restored-member.ts";
 
 export interface ConsentOptions extends RestoreOptions {
@@ -45,10 +45,9 @@ export interface ConsentOptions extends RestoreOptions {
 export async function consentToRestore(archive: Archive, scratch: Scratch, options: ConsentOptions) {
   const catalogs = await archive.catalogs();
   const restored = await restoreDatabase(archive, catalogs, scratch, options);
-  const suspicions = [restored.hasCorruptAlarm && "a CORRUPT alarm is active", restored.checkFailure];
-  const suspicion = suspicions.filter(Boolean).join("; ");
+  const suspicion = suspicionOf(restored);
   // No snapshot is recommended, because a difference does not show which side is corrupt.
-  if (suspicion !== "" && options.fromSnapshot === undefined)
+  if (suspicion !== undefined && options.fromSnapshot === undefined)
     throw new Error(
       `the snapshot may be corrupt, so choose one with --from-snapshot (one that reaches less than revision ${restored.revision} loses writes): ${suspicion}`,
     );

@@ -10,7 +10,14 @@ import type { Changes } from "@etcd-ts/mvcc";
 import { decodeInternalRaftRequest, RaftRequestField } from "@etcd-ts/proto";
 import { type Disk, RealDisk } from "@etcd-ts/storage";
 import type { Archive } from "../archive/archive.ts";
-import { type ArchiveFile, type Begun, type Catalog, chainsOf, pointText } from "../archive/catalog.ts";
+import {
+  type ArchiveFile,
+  type Begun,
+  type Catalog,
+  chainsOf,
+  findingsOf,
+  pointText,
+} from "../archive/catalog.ts";
 import { renameDurably } from "../archive/directory-store.ts";
 import { DamageError } from "../archive/errors.ts";
 import { chooseTimeline, highestRevision, startingSnapshots, type Target } from "../decisions/restore.ts";
@@ -39,6 +46,12 @@ export interface Scratch {
 
 export type Restored = Awaited<ReturnType<typeof restoreDatabase>>;
 
+/** Says why the restored data may be corrupt. Undefined if nothing suggests it. */
+export function suspicionOf({ hasCorruptAlarm, checkFailure }: Restored): string | undefined {
+  const reasons = [hasCorruptAlarm && "a CORRUPT alarm is active", checkFailure];
+  return reasons.filter(Boolean).join("; ") || undefined;
+}
+
 /** Writes an ordinary snapshot to `output`, which must not exist. A failure leaves no file. */
 export async function restore(archive: Archive, output: string, options: RestoreOptions) {
   if (existsSync(output)) throw new Error(`${output} already exists`);
@@ -62,7 +75,7 @@ export async function restoreDatabase(
   const catalog = chooseTimeline(catalogs, options.timeline, options.target);
   const bumped = options.newRevision ?? (options.bump > 0 ? highestRevision(catalogs) + options.bump : 0);
   if (bumped > 2 ** 52) throw new Error("the bumped revision is too large");
-  const checkFailure = await archive.checkFailure(catalog.timeline);
+  const checkFailure = findingsOf(await archive.lastCheck(catalog.timeline));
   const target = options.target ?? endOf(catalog);
   const { replica, timeMs, snapshot } = await replayTo(archive, catalog, target, disk, path, options);
   try {

@@ -209,18 +209,20 @@ export class Playback {
     const point = this.points.findLast(({ last }) => last <= soundIndex);
     if (point === undefined) return new DamageError(reason);
     const { by, value } = this.target;
-    const snapshots = this.catalog.snapshots.filter((file) => file[by] <= value);
+    // An index is not the operator's target, but only the end of one step of a check.
+    const snapshots = this.catalog.snapshots.filter((file) => by === "last" || file[by] <= value);
+    const unusableUpTo = mayBeCorrupt ? this.snapshot.last : point.last;
     const others = [
       mayBeCorrupt &&
         snapshots.some(({ last }) => last < this.snapshot.last) &&
         `an earlier snapshot, in case ${this.snapshot.path} is corrupt`,
-      snapshots.some(({ last }) => last > point.last) && "a later snapshot, if one is sound",
+      snapshots.some(({ last }) => last > unusableUpTo) && "a later snapshot, if one is sound",
     ].filter((text) => text !== false);
     const reach = `${pointText(point)}, which --revision selects`;
     return new DamageError(
       reason,
       others.length > 0
-        ? `this replay ends at ${reach}, but --from-snapshot may reach further with ${others.join(", or ")}`
+        ? `this replay ends at ${reach}, but a restore with --from-snapshot may reach further with ${others.join(", or ")}`
         : `the last restorable point is ${reach}`,
     );
   }
