@@ -19,6 +19,7 @@ import {
   runAdvised,
 } from "../fixtures/backup-calls.ts";
 import { startEmbedded } from "../fixtures/embedded.ts";
+import { call } from "../fixtures/retrying-calls.ts";
 
 const backupTo = (url: string) => ({ "backup-url": url, "backup-interval": "100ms" });
 const output = () => join(scratch(), "out.db");
@@ -95,6 +96,39 @@ test("only a check that compares with the cluster clears a recorded difference f
     assert.equal((await check(url, ...recording, `--endpoints=${member.clientUrl}`)).code, 0);
     assert.equal((await check(url, ...recording)).code, 0);
   }
+});
+
+test("a disarmed CORRUPT alarm casts doubt on earlier points until a check passes", async (t) => {
+  const { url, member } = await backedUp(t);
+  for (const action of ["ACTIVATE", "DEACTIVATE"])
+    await call(member, "maintenance/alarm", { action, memberID: 1, alarm: "CORRUPT" });
+  await archived(member, await put(member, "key"));
+  const restoreCluster = () => backup("restore-cluster", url, "--revision=3", "--dry-run");
+  await assert.rejects(restoreCluster(), /may be corrupt.*has had a CORRUPT alarm/);
+  assert.equal((await check(url, "--depth=all", "--record", `--endpoints=${member.clientUrl}`)).code, 0);
+  assert.equal((await restoreCluster()).revision, 3);
+});
+
+test("a compaction during the replay does not prevent the comparison with the cluster", async (t) => {
+  const { member, archive } = await backedUp(t);
+  const { head } = (await archive.catalogs())[0]!;
+  const { hash } = await call(member, "maintenance/hashkv", { revision: 4 });
+  let isCompacted = false;
+  const cluster = {
+    position: async () => ({ clusterId: head!.clusterId, index: 0, revision: 4 }),
+    hashKv: async () => (isCompacted ? ("compacted" as const) : { hash: hash!, compactRevision: -1 }),
+  };
+  const options = { depth: "all", ageMsMax: 1, cluster, onProgress: () => (isCompacted = true) } as const;
+  assert.deepEqual((await withScratch((it) => checkBackup(archive, it, options))).unchecked, []);
+  assert.ok(isCompacted);
+});
+
+test("a check says that it has not compared the revisions before a gap", async (t) => {
+  const { url, member } = await backedUp(t);
+  await backup("snapshot", url);
+  rmSync(filesOf(url, /\d{16}-\d+-3-/)[0]!);
+  const { code, unchecked } = await check(url, "--depth=all", `--endpoints=${member.clientUrl}`);
+  assert.deepEqual([code, unchecked], [0, ["whether the revisions before a gap have the cluster's data"]]);
 });
 
 test("only a check that compares with the cluster replaces a damaged check record", async (t) => {

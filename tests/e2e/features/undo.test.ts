@@ -383,6 +383,19 @@ test("a backup that has failed a check is a source only through a restored file"
   assert.deepEqual(await contents(etcd), { suspect: "old" });
 });
 
+test("an undo warns of a snapshot that has a CORRUPT alarm", async (t) => {
+  const { etcd, connection, snapshot } = await start(t, ours("etcd"));
+  await putAll(etcd, "suspect");
+  await deleteApp(etcd);
+  const alarm = { memberId: 1n, alarm: AlarmType.CORRUPT };
+  await etcd.raw.maintenance.alarm({ ...alarm, action: AlarmAction.ACTIVATE });
+  const source = `--from-snapshot=${await snapshot()}`;
+  await etcd.raw.maintenance.alarm({ ...alarm, action: AlarmAction.DEACTIVATE });
+  const words = [...connection, "undo", "--revision=3", "--prefix", "/app/", source, "--yes"];
+  assert.match((await runCommand(ours("etcdctl"), words)).stderr, /the snapshot has a CORRUPT alarm/);
+  assert.deepEqual(await contents(etcd), { suspect: "old" });
+});
+
 test("an undo checks the secret of a backup", async (t) => {
   const { etcd, undo, url, archived } = await startWithBackup(t);
   await putAll(etcd, "forged");

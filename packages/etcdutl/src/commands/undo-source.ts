@@ -12,7 +12,7 @@ import { pipeline } from "node:stream/promises";
 import { asBuffer, humanBytes, keyString, SECOND, utf8String } from "@etcd-ts/base";
 import { command, Progress } from "@etcd-ts/command-line";
 import { inRange, type OnEvent, type SourceLine, type SourceRequest } from "@etcd-ts/ops/undo";
-import { decodeKeyValue } from "@etcd-ts/proto";
+import { AlarmType, decodeAlarmMember, decodeKeyValue } from "@etcd-ts/proto";
 import { decodeRecordKey, encodeRecordKey, TreeCursor } from "@etcd-ts/storage";
 import { DatabaseFile } from "../file/database-file.ts";
 import { compactRevision, lastRevision, liveRevisions } from "../file/key-revisions.ts";
@@ -29,6 +29,13 @@ export const undoSourceCommand = command({
   isOwn: true,
   run: async () => pipeline(respond((await json(process.stdin)) as SourceRequest), process.stdout),
 });
+
+const warned = new Set<string>();
+
+function warn(message: string): void {
+  if (!warned.has(message)) process.stderr.write(`Warning: ${message}\n`);
+  warned.add(message);
+}
 
 async function* respond(request: SourceRequest) {
   const line = (content: SourceLine) => `${JSON.stringify(content)}\n`;
@@ -61,6 +68,10 @@ async function* respond(request: SourceRequest) {
 async function openSnapshot(request: SourceRequest, onEvent: OnEvent) {
   await mustMatchDigest(request.snapshot);
   const database = DatabaseFile.open(request.snapshot, SECOND);
+  database.forEach("alarm", (cursor) => {
+    if (decodeAlarmMember(cursor.keyCopy()).alarm === AlarmType.CORRUPT)
+      warn("the snapshot has a CORRUPT alarm, so its values may be wrong");
+  });
   const first = Math.max(1, compactRevision(database));
   const last = Math.max(first, lastRevision(database));
   const revision = request.revision || last;
@@ -98,11 +109,6 @@ async function openBackup(
   for (const signal of ["SIGHUP", "SIGINT", "SIGTERM"] as const)
     process.once(signal, () => process.exit(128 + constants.signals[signal]));
   const progress = new Progress("Replaying", humanBytes);
-  const warned = new Set<string>();
-  function warn(message: string): void {
-    if (!warned.has(message)) process.stderr.write(`Warning: ${message}\n`);
-    warned.add(message);
-  }
   const hooks = { onProgress: progress.show.bind(progress), onDamage: warn, onWarning: warn };
   const path = join(directory, "db");
   try {
@@ -119,7 +125,7 @@ async function openBackup(
     const suspicion = backup.suspicionOf(restored);
     if (suspicion !== undefined)
       throw new Error(
-        `the backup may be corrupt: ${suspicion}; run "etcdutl backup restore" with --bump-revision=0, the revision of this command and a sound --from-snapshot, and use its file as the source`,
+        `the backup may be corrupt: ${suspicion}; run "etcdutl backup restore" with --bump-revision=0, the revision of this command and a sound --from-snapshot, and use its file as the source; the file lacks later deletions, so read the plan before you confirm it`,
       );
     let last = revision;
     await backup

@@ -35,6 +35,8 @@ export interface AppliedBatch {
   readonly revision: number;
   readonly leases: number;
   readonly authRevision: number;
+  /** The last index at which the member had a CORRUPT alarm since its start. It is not archived. */
+  readonly alarmIndex?: number;
   readonly data: Uint8Array;
 }
 

@@ -18,10 +18,12 @@ import type { Replica } from "./replica.ts";
 const POLL_MS = 1000;
 const WAIT_MS_MAX = 60_000;
 
+type LiveHash = KeyValueHash | "compacted" | "future";
+
 export interface LiveCluster {
   /** Returns a position at or after every write that was acknowledged before the call. */
   position(): Promise<{ readonly clusterId: string; readonly index: number; readonly revision: number }>;
-  hashKv(revision: number): Promise<KeyValueHash | "compacted" | "future">;
+  hashKv(revision: number): Promise<LiveHash>;
 }
 
 export interface CheckOptions extends ReadOptions {
@@ -67,8 +69,12 @@ export async function check(archive: Archive, scratch: Scratch, options: CheckOp
           .catch((cause) => options.onWarning?.(`cannot record the failure: ${errorMessage(cause)}`));
       throw error;
     }
+    // The cluster may compact during a long replay, so its hash is taken first. Its error waits,
+    // because damage must be recorded in any case.
+    const liveHash = options.cluster?.hashKv(catalog.head.revision);
+    await Promise.allSettled([liveHash]);
     const replayed = await replay(archive, catalog, scratch, options).catch(recordDamage);
-    const isHashEqual = await compareWithCluster(replayed, options.cluster);
+    const isHashEqual = compareWithCluster(replayed, await liveHash);
     if (isHashEqual === false)
       await recordDamage(
         new DamageError(`the backup and the cluster differ at revision ${replayed.digest.revision}`),
@@ -82,9 +88,10 @@ export async function check(archive: Archive, scratch: Scratch, options: CheckOp
       throw new DamageError(
         `an earlier check failed, and only one of --depth=all can clear that: ${findingsOf(recorded)}`,
       );
+    const whyNotCompared = options.cluster ? "a compaction lies between them; try again" : "--endpoints";
     if (isHashEqual === undefined && recorded.differsFromCluster)
       throw new DamageError(
-        `the replay reaches revision ${replayed.digest.revision}, but the backup may differ from the cluster, and only equal hashes (--endpoints) can clear that: ${findingsOf(recorded)}`,
+        `the replay reaches revision ${replayed.digest.revision}, but only equal hashes of backup and cluster (${whyNotCompared}) can clear this: ${findingsOf(recorded)}`,
       );
     if (options.records && options.depth === "all")
       await archive.writeRecord(`${timeline}/check`, { passedAtMs: Date.now() } satisfies CheckRecord);
@@ -92,8 +99,8 @@ export async function check(archive: Archive, scratch: Scratch, options: CheckOp
       options.depth === "latest" &&
         "earlier points, and whether the snapshot agrees with the log (--depth=all)",
       options.ageMsMax === undefined && "whether later writes are missing (--max-age, --endpoints)",
-      !isHashEqual &&
-        `whether the backup has the cluster's data (${options.cluster ? "a compaction lies between them" : "--endpoints"})`,
+      !isHashEqual && `whether the backup has the cluster's data (${whyNotCompared})`,
+      replayed.ranges.length > 1 && "whether the revisions before a gap have the cluster's data",
     ].filter((text) => text !== false);
     const time = new Date(catalog.head.timeMs).toISOString();
     const found = { timeline, ranges: replayed.ranges, time, unchecked };
@@ -181,12 +188,8 @@ function mustMatchSnapshot(replayed: Digest, found: Digest, path: string): void 
 }
 
 /** Whether the hashes are equal. Undefined if they cannot be compared. */
-async function compareWithCluster(
-  { digest, compactRevision }: Replayed,
-  cluster?: LiveCluster,
-): Promise<boolean | undefined> {
+function compareWithCluster({ digest, compactRevision }: Replayed, live?: LiveHash): boolean | undefined {
   const { revision, hashKv } = digest;
-  const live = await cluster?.hashKv(revision);
   if (live === "future")
     throw new DamageError(`the backup is of another cluster: this one lacks revision ${revision}`);
   if (typeof live !== "object" || typeof hashKv !== "number" || live.compactRevision !== compactRevision)

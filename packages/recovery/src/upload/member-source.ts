@@ -33,6 +33,7 @@ export class MemberSource implements Source {
   private readonly batch = { first: 0, last: 0, revision: 0, leases: 0, authRevision: 0, isLate: false };
   private readonly timer = setTimeout(() => this.flush(), BATCH_MS).unref();
   private snapshot: OpenSnapshot | undefined;
+  private alarmIndex = 0;
 
   constructor(
     private readonly handle: MemberHandle,
@@ -61,13 +62,14 @@ export class MemberSource implements Source {
     batch.revision = entry.index === member.backend.consistentIndex ? member.store.currentRevision : 0;
     batch.leases = member.lessor.count;
     batch.authRevision = member.auth.revision;
+    if (member.alarms.isActive(AlarmType.CORRUPT)) this.alarmIndex = entry.index;
   }
 
   flush(): void {
     if (this.length === 0) return;
     const data = new Uint8Array(this.buffer.subarray(0, this.length));
     this.length = 0;
-    this.onBatch({ ...this.batch, timeMs: this.nowMs(), data });
+    this.onBatch({ ...this.batch, alarmIndex: this.alarmIndex, timeMs: this.nowMs(), data });
     // No page is reused while a snapshot is open. A stalled upload must not lead to NOSPACE.
     if (this.snapshot && this.member.backend.size > this.snapshot.databaseBytesMax) void this.closeSnapshot();
   }

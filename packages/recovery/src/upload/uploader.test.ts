@@ -45,7 +45,7 @@ function entryAt(index: number, text = "request"): Entry {
 async function memberOf(settings: BackupSettings, rank = 0) {
   const archive = await Archive.open(settings.url, settings);
   await initialize(archive);
-  const state = { index: 0, hasAlarm: false, soundness: yes("") };
+  const state = { index: 0, hasAlarm: false, alarmIndex: 0, soundness: yes("") };
   const source: Source = {
     rank: async () => rank,
     catchUp: async () => state.index,
@@ -86,6 +86,7 @@ async function memberOf(settings: BackupSettings, rank = 0) {
         revision: last,
         leases: 0,
         authRevision: 1,
+        alarmIndex: state.alarmIndex,
         timeMs: Date.now(),
         data,
       });
@@ -220,8 +221,35 @@ for (const [cause, change] of [
     assert.deepEqual(await advance(), [1, 2]);
     assert.deepEqual([await ranges(archive), uploader.status.suspectsCorruption], [["1-3"], true]);
     Object.assign(state, { hasAlarm: false, soundness: yes("") });
-    assert.deepEqual([await advance(), uploader.status.suspectsCorruption], [[2, 4], false]);
+    assert.deepEqual([await advance(), uploader.status.suspectsCorruption], [[1, 2, 4], false]);
+    const { timeline } = (await archive.catalogs())[0]!;
+    assert.equal((await archive.lastCheck(timeline)).differsFromCluster, true);
+    await archive.writeRecord(`${timeline}/check`, { passedAtMs: 1 });
+    assert.deepEqual(await advance(), [4, 5]);
   });
+
+test("a CORRUPT alarm that has ended is recorded once, by the member that archives it", async (t) => {
+  const [leader, follower] = await pairOf(settingsOf(t));
+  const { archive } = leader;
+  const { timeline } = (await archive.catalogs())[0]!;
+  for (const { state } of [leader, follower]) state.alarmIndex = 2;
+  await leader.apply(2).finish();
+  assert.match((await archive.lastCheck(timeline)).failure!, /CORRUPT alarm/);
+  await archive.writeRecord(`${timeline}/check`, { passedAtMs: 1 });
+  await follower.apply(3).finish();
+  assert.deepEqual(await archive.lastCheck(timeline), { passedAtMs: 1 });
+});
+
+test("a CORRUPT alarm that cannot be recorded yet suspends retention, but not the log", async (t) => {
+  const { advance, archive, state } = await expiringMember(t);
+  const record = t.mock.method(archive, "recordDamage", () => Promise.reject(new Error("denied")));
+  state.alarmIndex = 3;
+  assert.deepEqual([await advance(), await ranges(archive)], [[1, 2, 3], ["1-3"]]);
+  record.mock.restore();
+  await advance();
+  const { timeline } = (await archive.catalogs())[0]!;
+  assert.match((await archive.lastCheck(timeline)).failure!, /CORRUPT alarm/);
+});
 
 test("a CORRUPT alarm discards the snapshot that is being uploaded", async (t) => {
   const { advance, state, source } = await expiringMember(t);

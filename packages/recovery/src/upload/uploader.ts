@@ -6,7 +6,8 @@
  *
  * Snapshots and retention are a second task, so that a long snapshot does not delay the log. It is
  * suspended while the database may be corrupt: the log does not come from the database, so with an
- * earlier snapshot it still gives the right data.
+ * earlier snapshot it still gives the right data. The suspicion is recorded like a failed check,
+ * because the snapshots that were taken before it arose may be corrupt too.
  *
  * This class collects evidence and keeps time. `decisions/` says what it may do.
  */
@@ -48,6 +49,7 @@ const UNPROVEN_INTERVALS = 4;
 const FINGERPRINT_ENTRIES_MAX = 1000;
 const RETRY_MS_MAX = 1000;
 const WARNING_INTERVAL_MS = 60_000;
+const SUSPICION = "the cluster has had a CORRUPT alarm, or members with different hashes";
 
 export interface UploaderHost {
   readonly log: Pick<Logger, "info" | "warn">;
@@ -70,6 +72,8 @@ export class Uploader {
   private seenRequestMs: number | undefined;
   /** The last verdict on the database. Retention needs one, and each costs a hash. */
   private soundness: Verdict | undefined;
+  private alarmIndex = 0;
+  private hasUnrecordedSuspicion = false;
   private rank = 0;
   private uploading: Promise<void> | undefined;
   private inspecting: Promise<void> | undefined;
@@ -112,7 +116,8 @@ export class Uploader {
     return this.current?.head.writer === this.host.writer;
   }
 
-  add(batch: AppliedBatch): void {
+  add({ alarmIndex = 0, ...batch }: AppliedBatch): void {
+    this.alarmIndex = alarmIndex;
     this.backlog.add(batch);
   }
 
@@ -187,6 +192,9 @@ export class Uploader {
         if (isWaiting) return;
       }
       mustBeSegment(batches);
+      // An alarm can come and go between two inspections, so whoever archives it records it first.
+      if (this.alarmIndex > (before?.last ?? 0)) this.hasUnrecordedSuspicion = true;
+      await this.recordSuspicion(timeline);
       const parent = before?.fingerprint ?? UNKNOWN;
       const info = { first, last, revision, timeMs, fingerprint, parent, clusterId, writer: host.writer };
       const head = await this.write(timeline, info, [encodeSegment({ origin: settings.origin, batches })]);
@@ -371,7 +379,7 @@ export class Uploader {
     // default.
     if (need !== undefined || this.soundness?.value === "no")
       this.soundness = await this.source.isDataSound();
-    await this.mustNotSuspectCorruption();
+    await this.mustNotSuspectCorruption(timeline);
     try {
       if (need !== undefined) await this.uploadSnapshot(timeline, need.reason);
     } finally {
@@ -399,13 +407,27 @@ export class Uploader {
    * Throws if there is evidence of corruption. Unknown soundness passes: such a snapshot is better
    * than none, and replaces no other.
    */
-  private async mustNotSuspectCorruption(): Promise<void> {
+  private async mustNotSuspectCorruption(timeline: string): Promise<void> {
     const verdict = (await this.source.hasCorruptAlarm()) ? no("a CORRUPT alarm is active") : this.soundness;
     this.counters.suspectsCorruption = verdict?.value === "no";
+    this.hasUnrecordedSuspicion ||= this.counters.suspectsCorruption;
+    await this.recordSuspicion(timeline);
     if (verdict?.value === "no")
       throw new Error(
         `snapshots and retention are suspended, because the database may be corrupt: ${verdict.reason}`,
       );
+  }
+
+  /** A failure must not hold up the log, so the next upload or inspection tries again. */
+  private async recordSuspicion(timeline: string): Promise<void> {
+    if (!this.hasUnrecordedSuspicion) return;
+    try {
+      await this.archive.recordDamage(timeline, SUSPICION, true);
+      this.hasUnrecordedSuspicion = false;
+      this.counters.hasFailedVerification = true;
+    } catch (error) {
+      this.onFailure(`cannot record that ${SUSPICION}: ${errorMessage(error)}`);
+    }
   }
 
   private async removeExpired(catalog: Begun): Promise<void> {
@@ -426,7 +448,8 @@ export class Uploader {
     // A failed check or an alarm may have come during a long download, so both are read again.
     const check = await archive.lastCheck(timeline);
     this.counters.hasFailedVerification = check.failure !== undefined;
-    await this.mustNotSuspectCorruption();
+    await this.mustNotSuspectCorruption(timeline);
+    if (this.hasUnrecordedSuspicion) return this.onExpiryFailure(SUSPICION);
     const verdict = mayExpire({ check, isDataSound, isBaseIntact });
     if (verdict.value !== "yes") return this.onExpiryFailure(verdict.reason);
     await archive.store.remove(expiry.expired.map(({ path }) => path));
@@ -459,7 +482,7 @@ export class Uploader {
         clusterId,
         writer: host.writer,
       };
-      await this.write(timeline, info, this.snapshotChunks());
+      await this.write(timeline, info, this.snapshotChunks(timeline));
       this.counters.snapshotAtMs = timeMs;
       host.log.info(HERE, "archived a snapshot", { timeline, revision, reason });
     } finally {
@@ -467,11 +490,11 @@ export class Uploader {
     }
   }
 
-  private async *snapshotChunks() {
+  private async *snapshotChunks(timeline: string) {
     const { source } = this;
     for (let chunk = await source.readSnapshot(); chunk; chunk = await source.readSnapshot()) yield chunk;
     // An alarm that was raised meanwhile discards the file.
-    await this.mustNotSuspectCorruption();
+    await this.mustNotSuspectCorruption(timeline);
   }
 
   private async write(...file: Parameters<Archive["write"]>): Promise<ArchiveFile> {
