@@ -45,19 +45,28 @@ export interface DataEvidence {
   readonly otherHashes: readonly KeyValueHash[];
 }
 
+export type Hashes = Pick<DataEvidence, "hash" | "otherHashes">;
+
+/** Whether at least half of the comparable hashes equal the member's. Unknown if there is none. */
+export function agreesWithPeers({ hash, otherHashes }: Hashes): Verdict {
+  const comparable = otherHashes.filter((other) => other.compactRevision === hash?.compactRevision);
+  if (comparable.length === 0) return unknown("no other voter has confirmed its hash");
+  const agreeing = comparable.filter((other) => other.hash === hash?.hash).length;
+  return 2 * agreeing < comparable.length
+    ? no("its hash differs from that of its peers")
+    : yes("another member has the same hash");
+}
+
 /**
  * Whether a database may be copied to where it can outvote or replace other copies. Checksums miss
  * what was wrong before they were added, so a caller can also require another member's hash.
  */
 export function isDataSound(evidence: DataEvidence, needsHash = false): Verdict {
-  const { hasCorruptAlarm, hasChecksums, hash, otherHashes } = evidence;
-  if (hasCorruptAlarm) return no("a CORRUPT alarm is active");
-  const comparable = otherHashes.filter((other) => other.compactRevision === hash?.compactRevision);
-  const agreeing = comparable.filter((other) => other.hash === hash?.hash).length;
-  const differing = comparable.length - agreeing;
-  if (differing > agreeing) return no("its hash differs from that of its peers");
+  if (evidence.hasCorruptAlarm) return no("a CORRUPT alarm is active");
+  const agreement = agreesWithPeers(evidence);
+  if (agreement.value === "no") return agreement;
   // A hash covers neither leases nor users.
-  if (!hasChecksums) return unknown("it has no page checksums");
-  if (agreeing > 0) return yes("it has page checksums, and another member has the same hash");
-  return needsHash ? unknown("no other voter has confirmed its hash") : yes("it has page checksums");
+  if (!evidence.hasChecksums) return unknown("it has no page checksums");
+  if (agreement.value === "yes") return yes(`it has page checksums, and ${agreement.reason}`);
+  return needsHash ? agreement : yes("it has page checksums");
 }

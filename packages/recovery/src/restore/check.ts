@@ -86,12 +86,14 @@ export async function check(archive: Archive, scratch: Scratch, options: CheckOp
       throw new DamageError(`a failure was recorded during this check: ${recorded.failure}`);
     if (options.depth === "latest" && recorded.failure !== undefined)
       throw new DamageError(
-        `an earlier check failed, and only one of --depth=all can clear that: ${findingsOf(recorded)}`,
+        `an earlier check failed, and only one with --depth=all --record can clear that: ${findingsOf(recorded)}`,
       );
-    const whyNotCompared = options.cluster ? "a compaction lies between them; try again" : "--endpoints";
+    const whyNotCompared = options.cluster
+      ? "a compaction lies between them; write a key, and try again"
+      : "--endpoints";
     if (isHashEqual === undefined && recorded.differsFromCluster)
       throw new DamageError(
-        `the replay reaches revision ${replayed.digest.revision}, but only equal hashes of backup and cluster (${whyNotCompared}) can clear this: ${findingsOf(recorded)}`,
+        `the replay reaches revision ${replayed.digest.revision}, but only equal hashes of backup and cluster (${whyNotCompared}) and --record can clear this: ${findingsOf(recorded)}`,
       );
     if (options.records && options.depth === "all")
       await archive.writeRecord(`${timeline}/check`, { passedAtMs: Date.now() } satisfies CheckRecord);

@@ -5,7 +5,7 @@ import { AlarmType, type Entry, sizeOfEntry, writeEntry } from "@etcd-ts/proto";
 import { hex, type MemberHandle, type MemberView, type ServedMember } from "@etcd-ts/server";
 import { hasChecksums } from "@etcd-ts/storage";
 import { type AppliedBatch, withoutToken } from "../archive/batch.ts";
-import { type DataEvidence, isDataSound, type Verdict } from "../decisions/verdict.ts";
+import { agreesWithPeers, type Hashes, isDataSound, type Verdict } from "../decisions/verdict.ts";
 import type { Source } from "./protocol.ts";
 
 /** The resolution of a restore to a time. */
@@ -22,8 +22,8 @@ interface OpenSnapshot {
   read?: { resolve(chunk: Uint8Array): void; reject(error: Error): void };
 }
 
-/** Resolves with the hashes of this member and its peers at one revision. */
-export type CompareHashes = () => Promise<Pick<DataEvidence, "hash" | "otherHashes">>;
+/** Resolves with the hashes of this member and its peers at one revision, if they are comparable. */
+export type CompareHashes = () => Promise<Hashes>;
 
 export class MemberSource implements Source {
   private readonly member: MemberView;
@@ -34,6 +34,7 @@ export class MemberSource implements Source {
   private readonly timer = setTimeout(() => this.flush(), BATCH_MS).unref();
   private snapshot: OpenSnapshot | undefined;
   private alarmIndex = 0;
+  private differingHashes: Hashes | undefined;
 
   constructor(
     private readonly handle: MemberHandle,
@@ -89,14 +90,17 @@ export class MemberSource implements Source {
   }
 
   async isDataSound(): Promise<Verdict> {
-    const hashes = await this.compareHashes();
+    let hashes = await this.compareHashes();
+    const { membership, id } = this.member;
+    const hasOtherVoter = membership.list().some((other) => other.id !== id && !other.isLearner);
+    const needsHash = hasOtherVoter && hashes.hash !== undefined;
+    // Peers that have fallen silent do not refute a difference.
+    if (needsHash && agreesWithPeers(hashes).value === "unknown") hashes = this.differingHashes ?? hashes;
+    this.differingHashes = agreesWithPeers(hashes).value === "no" ? hashes : undefined;
     const root = this.member.backend.pinCommitted();
     root.release();
-    return isDataSound({
-      ...hashes,
-      hasChecksums: hasChecksums(root),
-      hasCorruptAlarm: await this.hasCorruptAlarm(),
-    });
+    const hasCorruptAlarm = await this.hasCorruptAlarm();
+    return isDataSound({ ...hashes, hasChecksums: hasChecksums(root), hasCorruptAlarm }, needsHash);
   }
 
   async hasCorruptAlarm(): Promise<boolean> {

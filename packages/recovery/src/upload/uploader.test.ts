@@ -15,7 +15,7 @@ import { adopt, initialize } from "../archive/upkeep.ts";
 import { currentTimeline } from "../decisions/restore.ts";
 import { no, unknown, yes } from "../decisions/verdict.ts";
 import { Backup } from "./backup-on-demand.ts";
-import { growthLimit } from "./member-source.ts";
+import { growthLimit, MemberSource } from "./member-source.ts";
 import type { BackupSettings, Source } from "./protocol.ts";
 import { Uploader } from "./uploader.ts";
 
@@ -264,6 +264,22 @@ test("a database of unknown soundness is archived, but replaces no earlier snaps
   const { advance, state } = await expiringMember(t);
   state.soundness = unknown("");
   assert.deepEqual(await advance(), [1, 2, 3]);
+});
+
+test("silent peers neither confirm a database nor refute a difference", async () => {
+  const view = {
+    id: 1n,
+    membership: { list: () => [{ id: 1n }, { id: 2n }] },
+    alarms: { isActive: () => false },
+    backend: { pinCommitted: () => ({ root: { checksum: 1 }, release() {} }) },
+    observeApplied() {},
+  };
+  const hash = { hash: 1, compactRevision: 5 };
+  const responses = [[], [{ ...hash, hash: 2 }], [], [hash], []];
+  const compare = async () => ({ hash, otherHashes: responses.shift()! });
+  const source = new MemberSource({ view } as unknown as MemberHandle, compare, () => {});
+  for (const expected of ["unknown", "no", "no", "yes", "unknown"])
+    assert.equal((await source.isDataSound()).value, expected);
 });
 
 test("recorded damage suspends retention until a check passes", async (t) => {

@@ -405,7 +405,7 @@ export class Uploader {
 
   /**
    * Throws if there is evidence of corruption. Unknown soundness passes: such a snapshot is better
-   * than none, and replaces no other.
+   * than none, and nothing expires until the database is confirmed.
    */
   private async mustNotSuspectCorruption(timeline: string): Promise<void> {
     const verdict = (await this.source.hasCorruptAlarm()) ? no("a CORRUPT alarm is active") : this.soundness;

@@ -25,6 +25,7 @@ function setUp(...peers: (Partial<typeof LOCAL> | undefined)[]) {
     id: 1n,
     requestTimeoutMs: 7000,
     store: () => store,
+    databaseBytes: () => 2e9,
     hasPeers: () => peers.length > 0,
     hashDatabase: async () => LOCAL,
     hashStore: async () => LOCAL,
@@ -124,4 +125,11 @@ test("the hashes for a backup omit silent peers, and raise no alarm", async () =
   const { checker, alarms } = setUp(CHANGED, DOWN);
   const { hash, otherHashes } = await checker.collectHashes();
   assert.deepEqual([otherHashes.map((other) => other.hash === hash!.hash), alarms], [[false], []]);
+});
+
+test("the hashes for a backup include peers that need a minute for a large database", async () => {
+  const { checker, member } = setUp(CHANGED);
+  const { peerHashes } = member;
+  member.peerHashes = async (revision, timeoutMs = 0) => (timeoutMs > 60_000 ? peerHashes(revision) : []);
+  assert.equal((await checker.collectHashes()).otherHashes.length, 1);
 });

@@ -26,17 +26,22 @@ export interface CheckedMember {
     KeyValueStore,
     "currentRevision" | "compactRevision" | "compactionHashes" | "unhashedCompaction" | "keyCount"
   >;
+  databaseBytes(): number;
   hasPeers(): boolean;
   /** Hashes the database file at the current revision, before the member has applied any entry. */
   hashDatabase(): Promise<HashOutcome>;
   /** Hashes the running store. Default: at the revision that it has when this is called. */
   hashStore(revision?: number): Promise<HashOutcome>;
-  peerHashes(revision: number): Promise<readonly PeerHash[]>;
+  /** Default: one request timeout, as upstream has. */
+  peerHashes(revision: number, timeoutMs?: number): Promise<readonly PeerHash[]>;
   /** Resolves when everything that was committed before the call is applied. */
   readBarrier(): Promise<void>;
   /** Proposes the CORRUPT alarm for a member. 0 stands for the whole cluster. */
   raiseAlarm(memberId: bigint): void;
 }
+
+/** The slowest hashing for which a backup waits. A stalled peer delays a snapshot by that time. */
+const HASH_BYTES_PER_MS_MIN = 10_000;
 
 const INITIAL_WARNINGS = new Map<string, string>([
   [ERRORS.futureRev.message, "cannot fetch hash from slow remote peer"],
@@ -291,11 +296,12 @@ export class CorruptionChecker {
     const { member } = this;
     if (this.isAmbiguous || !member.hasPeers()) return { hash: undefined, otherHashes: [] };
     const local = await member.hashStore();
-    let peers = await member.peerHashes(local.hashRevision);
+    const timeoutMs = member.requestTimeoutMs + Math.ceil(member.databaseBytes() / HASH_BYTES_PER_MS_MIN);
+    let peers = await member.peerHashes(local.hashRevision, timeoutMs);
     // Under load, followers apply a revision a moment after the leader.
     if (peers.some(({ error }) => error === ERRORS.futureRev.message)) {
       await member.readBarrier();
-      peers = await member.peerHashes(local.hashRevision);
+      peers = await member.peerHashes(local.hashRevision, timeoutMs);
     }
     return { hash: local, otherHashes: peers.flatMap(({ result }) => result ?? []) };
   }

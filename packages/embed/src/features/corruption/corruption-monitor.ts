@@ -43,11 +43,12 @@ class CorruptionMonitor implements Feature {
         id: member.id,
         requestTimeoutMs: member.requestTimeoutMs,
         store: () => member.store,
+        databaseBytes: () => member.backend.size,
         hasPeers: () => member.membership.list().some(({ id }) => id !== member.id),
         hashDatabase: () => this.hashDatabase(),
         hashStore: (revision) => this.hashStore(revision),
-        peerHashes: (revision) =>
-          fetchPeerHashes(this.client, member, member.membership.list(), revision, log),
+        peerHashes: (revision, timeoutMs = member.requestTimeoutMs) =>
+          fetchPeerHashes(this.client, member, member.membership.list(), revision, timeoutMs, log),
         readBarrier: async () => this.handleUnlessStopped().readBarrier(),
         raiseAlarm: (memberId) => this.raiseAlarm(memberId),
       },

@@ -24,19 +24,20 @@ const KNOWN_ERRORS = new Map([
 
 /**
  * Requests the hash at `revision` from the other `members` concurrently. Each URL of a
- * peer gets one request timeout. Failures are logged; the promise never rejects.
+ * peer gets `timeoutMs`. Failures are logged; the promise never rejects.
  */
 export function fetchPeerHashes(
   client: PeerClient,
-  member: Pick<MemberView, "id" | "requestTimeoutMs">,
+  member: Pick<MemberView, "id">,
   members: readonly MemberRecord[],
   revision: number,
+  timeoutMs: number,
   logger: Logger,
 ): Promise<PeerHash[]> {
   const body = Buffer.from(JSON.stringify({ revision }));
   // Node does not frame the body of a GET request by itself.
   const headers = { "Content-Type": "application/json", "Content-Length": String(body.length) };
-  const request = { method: "GET", path: PATH, headers, body, timeoutMs: member.requestTimeoutMs } as const;
+  const request = { method: "GET", path: PATH, headers, body, timeoutMs } as const;
   const peers = members.filter(({ id, peerUrls }) => id !== member.id && peerUrls.length > 0);
   return Promise.all(
     peers.map(async ({ id, peerUrls }) => {

@@ -62,7 +62,7 @@ async function hashesOfVoters(client: PeerClient, url: string, id: bigint, revis
   const listed = await client.request(url, { path: "/members", timeoutMs: IDLE_TIMEOUT_MS });
   const members = (listed.ok && decodeMemberList(listed.body.toString())) || [];
   const voters = members.filter((member) => member.id !== id && !member.isLearner);
-  return await fetchPeerHashes(client, { id, requestTimeoutMs: HASH_TIMEOUT_MS }, voters, revision, log);
+  return await fetchPeerHashes(client, { id }, voters, revision, HASH_TIMEOUT_MS, log);
 }
 
 /** Takes URLs from the WAL and its snapshot, and from the flags in case those are stale or lost. */
