@@ -266,6 +266,14 @@ test("a database of unknown soundness is archived, but replaces no earlier snaps
   assert.deepEqual(await advance(), [1, 2, 3]);
 });
 
+test("a CORRUPT alarm suspends retention whichever attempt records it", async (t) => {
+  const { advance, archive, state } = await expiringMember(t);
+  // The upload, the inspection and the snapshot fail to record it, so the expiry tries next.
+  t.mock.method(archive, "recordDamage", () => Promise.reject(new Error("denied")), { times: 3 });
+  state.alarmIndex = 3;
+  assert.deepEqual(await advance(), [1, 2, 3]);
+});
+
 test("silent peers neither confirm a database nor refute a difference", async () => {
   const view = {
     id: 1n,

@@ -445,11 +445,12 @@ export class Uploader {
       ? await isIntact(archive, expiry.base)
       : unknown("the snapshot was not read");
     if (isBaseIntact.value === "no") await archive.recordDamage(timeline, isBaseIntact.reason);
+    // This comes before the record is read, because a retry may write the suspicion in between.
+    if (this.hasUnrecordedSuspicion) return this.onExpiryFailure(SUSPICION);
     // A failed check or an alarm may have come during a long download, so both are read again.
     const check = await archive.lastCheck(timeline);
     this.counters.hasFailedVerification = check.failure !== undefined;
     await this.mustNotSuspectCorruption(timeline);
-    if (this.hasUnrecordedSuspicion) return this.onExpiryFailure(SUSPICION);
     const verdict = mayExpire({ check, isDataSound, isBaseIntact });
     if (verdict.value !== "yes") return this.onExpiryFailure(verdict.reason);
     await archive.store.remove(expiry.expired.map(({ path }) => path));
