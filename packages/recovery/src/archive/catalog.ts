@@ -6,6 +6,7 @@
  *     TIMELINE/FIELDS.log.gz    a segment of the log; `.age` is appended if it is encrypted
  *     TIMELINE/FIELDS.db.gz     an ordinary snapshot
  *     TIMELINE/check            the result of the last recorded check
+ *     TIMELINE/confirmed        the snapshots whose database was known to be sound
  *     TIMELINE/request          asks for a snapshot
  *     TIMELINE/restored-MEMBER  this member has used the consent in `origin`
  *
@@ -72,6 +73,11 @@ export interface Consent {
   /** The members of the new cluster. */
   readonly peerUrls: readonly string[];
   readonly givenAtMs: number;
+}
+
+export interface ConfirmedRecord {
+  /** The paths of the snapshots that may replace the files before them. */
+  readonly snapshots: readonly string[];
 }
 
 export interface CheckRecord {

@@ -118,7 +118,8 @@ export async function isIntact(archive: Archive, file: ArchiveFile): Promise<Ver
 
 /**
  * The files that no restore to a time after `sinceMs` needs. Unlike a member's retention, it
- * includes superseded timelines, and files that may have writes of another cluster.
+ * includes superseded timelines and files that may have writes of another cluster, and its base
+ * need not be confirmed.
  */
 export async function prunablePaths(archive: Archive, sinceMs: number): Promise<string[]> {
   const catalogs = await archive.catalogs();
@@ -127,7 +128,6 @@ export async function prunablePaths(archive: Archive, sinceMs: number): Promise<
   if (expiry === undefined) return [];
   const verdict = mayExpire({
     check: await archive.lastCheck(current.timeline),
-    isDataSound: yes("the operator says so"),
     isBaseIntact: await isIntact(archive, expiry.base),
   });
   if (verdict.value !== "yes") throw new Error(`older files may be needed, because ${verdict.reason}`);
@@ -171,7 +171,7 @@ export async function removePaths(archive: Archive, paths: readonly string[]): P
 /** The origin goes first, so that a consent never outlives the records of its use. */
 async function pathsOf(archive: Archive, { timeline, snapshots, segments }: Catalog): Promise<string[]> {
   const listed = (await archive.store.list(timeline, "")).map(({ name }) => name);
-  const records = listed.filter((name) => /^(check|request|restored-[0-9a-f]+)$/.test(name));
+  const records = listed.filter((name) => /^(check|confirmed|request|restored-[0-9a-f]+)$/.test(name));
   return [
     ...["origin", ...records].map((name) => `${timeline}/${name}`),
     ...[...snapshots, ...segments].map(({ path }) => path),

@@ -20,8 +20,6 @@ export interface Expiry {
 
 export interface RetentionEvidence {
   readonly check: CheckRecord;
-  /** Whether the database from which snapshots are taken is sound. */
-  readonly isDataSound: Verdict;
   /** Whether the base was downloaded just now, and had the right tag. */
   readonly isBaseIntact: Verdict;
 }
@@ -29,13 +27,21 @@ export interface RetentionEvidence {
 /**
  * Keeps every point since `sinceMs` restorable. Undefined if no snapshot is that old. `laterMin`
  * snapshots must follow the base, so that a clock that jumps ahead cannot expire the whole history.
+ * With `confirmed`, the base must have one of these paths: any other snapshot may be a copy of a
+ * corrupt database, however sound the members are now.
  */
-export function planExpiry(catalog: Begun, sinceMs: number, laterMin = 0): Expiry | undefined {
+export function planExpiry(
+  catalog: Begun,
+  sinceMs: number,
+  laterMin = 0,
+  confirmed?: readonly string[],
+): Expiry | undefined {
   const ancestors = ancestorsOf(catalog);
   const snapshots = catalog.snapshots.filter((file) => ancestors.has(file));
   // A snapshot from a member whose clock is behind must not expire the recent ones before it.
   const recent = snapshots.findIndex(({ timeMs }) => timeMs > sinceMs);
-  const base = snapshots[Math.min(recent < 0 ? Infinity : recent, snapshots.length - laterMin) - 1];
+  const oldCount = Math.min(recent < 0 ? Infinity : recent, snapshots.length - laterMin);
+  const base = snapshots.findLast(({ path }, i) => i < oldCount && (confirmed?.includes(path) ?? true));
   if (base === undefined) return undefined;
   assert(base.last <= catalog.head.last, "retention keeps the head, which identifies the timeline");
   // An interrupted removal leaves no snapshot without its log, and no file without its proof.
@@ -48,9 +54,7 @@ export function planExpiry(catalog: Begun, sinceMs: number, laterMin = 0): Expir
 }
 
 /** Whether the base of an expiry can replace the files before it. */
-export function mayExpire({ check, isDataSound, isBaseIntact }: RetentionEvidence): Verdict {
+export function mayExpire({ check, isBaseIntact }: RetentionEvidence): Verdict {
   if (check.failure !== undefined) return no(`the last check of the backup failed: ${check.failure}`);
-  if (isDataSound.value !== "yes")
-    return { ...isDataSound, reason: `the database may be corrupt: ${isDataSound.reason}` };
   return isBaseIntact.value === "yes" ? yes("a later snapshot is intact") : isBaseIntact;
 }

@@ -92,8 +92,7 @@ export class MemberSource implements Source {
   async isDataSound(): Promise<Verdict> {
     let hashes = await this.compareHashes();
     const { membership, id } = this.member;
-    const hasOtherVoter = membership.list().some((other) => other.id !== id && !other.isLearner);
-    const needsHash = hasOtherVoter && hashes.hash !== undefined;
+    const needsHash = membership.list().some((other) => other.id !== id && !other.isLearner);
     // Peers that have fallen silent do not refute a difference.
     if (needsHash && agreesWithPeers(hashes).value === "unknown") hashes = this.differingHashes ?? hashes;
     this.differingHashes = agreesWithPeers(hashes).value === "no" ? hashes : undefined;

@@ -199,8 +199,8 @@ test("an overflow of the backlog is reported as a gap, and followed by a snapsho
 
 /** A member with snapshots at indexes 1 and 2. Each `advance` makes the next one due. */
 async function expiringMember(t: TestContext) {
-  const settings = settingsOf(t);
-  const member = await memberOf({ ...settings, snapshotIntervalMs: 1000, retentionMs: 1000 });
+  const settings = { ...settingsOf(t), snapshotIntervalMs: 1000, retentionMs: 1000 };
+  const member = await memberOf(settings);
   async function advance(): Promise<number[]> {
     t.mock.timers.tick(5000);
     await member.apply().finish();
@@ -208,7 +208,7 @@ async function expiringMember(t: TestContext) {
   }
   await advance();
   assert.deepEqual(await advance(), [1, 2]);
-  return { ...member, advance, url: settings.url };
+  return { ...member, advance, settings, url: settings.url };
 }
 
 for (const [cause, change] of [
@@ -263,7 +263,55 @@ test("a CORRUPT alarm discards the snapshot that is being uploaded", async (t) =
 test("a database of unknown soundness is archived, but replaces no earlier snapshot", async (t) => {
   const { advance, state } = await expiringMember(t);
   state.soundness = unknown("");
-  assert.deepEqual(await advance(), [1, 2, 3]);
+  await advance();
+  assert.deepEqual(await advance(), [2, 3, 4]);
+  state.soundness = yes("");
+  assert.deepEqual(
+    [await advance(), await advance()],
+    [
+      [2, 3, 4, 5],
+      [5, 6],
+    ],
+  );
+});
+
+test("a sound member does not vouch for the snapshots of another", async (t) => {
+  const { advance, state, settings } = await expiringMember(t);
+  state.soundness = unknown("");
+  for (let i = 0; i < 2; i++) await advance();
+  t.mock.timers.tick(5000);
+  const { archive, apply } = await memberOf(settings);
+  await apply(5).finish();
+  assert.deepEqual(
+    (await archive.catalogs())[0]!.snapshots.map(({ last }) => last),
+    [2, 3, 4, 5],
+  );
+});
+
+test("a forged record confirms no snapshot, and is replaced", async (t) => {
+  const { advance, archive, url } = await expiringMember(t);
+  const { timeline, snapshots } = (await archive.catalogs())[0]!;
+  writeFileSync(join(url, timeline, "confirmed"), JSON.stringify({ snapshots: [snapshots[1]!.path] }));
+  assert.deepEqual(
+    [await advance(), await advance()],
+    [
+      [1, 2, 3],
+      [3, 4],
+    ],
+  );
+});
+
+test("a member records a CORRUPT alarm although another has taken over the uploads", async (t) => {
+  const [leader, follower] = await pairOf(settingsOf(t));
+  t.mock.method(leader.archive, "recordDamage", () => Promise.reject(new Error("denied")), { times: 1 });
+  leader.state.alarmIndex = 2;
+  await leader.apply().finish();
+  await follower.apply(2).finish();
+  await leader.apply().finish();
+  t.mock.timers.tick(600_000);
+  await leader.uploader.tick();
+  const { timeline } = (await leader.archive.catalogs())[0]!;
+  assert.match((await leader.archive.lastCheck(timeline)).failure!, /CORRUPT alarm/);
 });
 
 test("a CORRUPT alarm suspends retention whichever attempt records it", async (t) => {

@@ -24,7 +24,14 @@ import {
   fingerprintIn,
   UNKNOWN,
 } from "../archive/batch.ts";
-import { type ArchiveFile, type Begun, type Catalog, isBegun, isEncrypted } from "../archive/catalog.ts";
+import {
+  type ArchiveFile,
+  type Begun,
+  type Catalog,
+  type ConfirmedRecord,
+  isBegun,
+  isEncrypted,
+} from "../archive/catalog.ts";
 import { DamageError } from "../archive/errors.ts";
 import { isIntact, type SnapshotRequest } from "../archive/upkeep.ts";
 import { mayExpire, planExpiry } from "../decisions/retention.ts";
@@ -47,6 +54,8 @@ const REQUEST_INTERVALS = 6;
 const UNPROVEN_INTERVALS = 4;
 /** A fingerprint needs the entries since the last request, which is at most this far back. */
 const FINGERPRINT_ENTRIES_MAX = 1000;
+/** So many paths fit into a record. Beyond that, every second one is dropped. */
+const CONFIRMED_MAX = 4000;
 const RETRY_MS_MAX = 1000;
 const WARNING_INTERVAL_MS = 60_000;
 const SUSPICION = "the cluster has had a CORRUPT alarm, or members with different hashes";
@@ -70,7 +79,7 @@ export class Uploader {
   private walFingerprints = new Map<string, string>();
   private conflictIndex = 0;
   private seenRequestMs: number | undefined;
-  /** The last verdict on the database. Retention needs one, and each costs a hash. */
+  /** The last verdict on the database. Each costs a hash. */
   private soundness: Verdict | undefined;
   private alarmIndex = 0;
   private hasUnrecordedSuspicion = false;
@@ -126,7 +135,8 @@ export class Uploader {
     if (this.uploading !== undefined) return;
     const hasFailed = !(await this.runUpload(isLast));
     // The storage may be full, and then nobody becomes the uploader until files have expired.
-    const hasWork = this.isUploader || (hasFailed && this.current !== undefined);
+    const hasWork =
+      this.isUploader || ((hasFailed || this.hasUnrecordedSuspicion) && this.current !== undefined);
     if (this.inspecting !== undefined || !hasWork) return;
     if (!this.inspectAfter.hasPassed && !this.pollAfter.hasPassed) return;
     this.inspecting = this.maybeInspect(this.current!).catch((error) => {
@@ -337,13 +347,15 @@ export class Uploader {
     if (this.inspectAfter.hasPassed) return await this.inspect(timeline);
     // After a failure, `tick` has scheduled the retry, and a request does not advance it.
     if (this.counters.hasFailedSnapshot) return;
-    const request = await this.readRequest(timeline).catch((error) => this.onFailure(error));
+    const request = await this.readOptional<SnapshotRequest>(`${timeline}/request`).catch((error) =>
+      this.onFailure(error),
+    );
     if (request && request.timeMs !== this.seenRequestMs) await this.inspect(timeline);
   }
 
-  private readRequest(timeline: string): Promise<SnapshotRequest | undefined> {
-    return this.archive.readRecord<SnapshotRequest>(`${timeline}/request`).catch((error) => {
-      // A forged request must not stop the snapshots that are due anyway.
+  /** A forged record counts as missing, because it must not stop the snapshots that are due. */
+  private readOptional<T extends SnapshotRequest | ConfirmedRecord>(path: string): Promise<T | undefined> {
+    return this.archive.readRecord<T>(path).catch((error) => {
       if (!(error instanceof DamageError)) throw error;
       return undefined;
     });
@@ -361,7 +373,8 @@ export class Uploader {
       this.backlog.markArchived(0);
       return this.inspectIn(2);
     }
-    const [check, request] = [await archive.lastCheck(timeline), await this.readRequest(timeline)];
+    const check = await archive.lastCheck(timeline);
+    const request = await this.readOptional<SnapshotRequest>(`${timeline}/request`);
     counters.snapshotAtMs = catalog.snapshots.at(-1)?.timeMs ?? 0;
     counters.verifiedAtMs = check.passedAtMs;
     counters.hasFailedVerification = check.failure !== undefined;
@@ -381,7 +394,7 @@ export class Uploader {
       this.soundness = await this.source.isDataSound();
     await this.mustNotSuspectCorruption(timeline);
     try {
-      if (need !== undefined) await this.uploadSnapshot(timeline, need.reason);
+      if (need !== undefined) await this.confirm(catalog, await this.uploadSnapshot(timeline, need.reason));
     } finally {
       // Retention runs even if the snapshot has failed, since the cause may be a lack of space.
       if (settings.retentionMs > 0)
@@ -405,7 +418,7 @@ export class Uploader {
 
   /**
    * Throws if there is evidence of corruption. Unknown soundness passes: such a snapshot is better
-   * than none, and nothing expires until the database is confirmed.
+   * than none, and it replaces no earlier one.
    */
   private async mustNotSuspectCorruption(timeline: string): Promise<void> {
     const verdict = (await this.source.hasCorruptAlarm()) ? no("a CORRUPT alarm is active") : this.soundness;
@@ -430,20 +443,40 @@ export class Uploader {
     }
   }
 
+  /**
+   * Records that `snapshot` is of a sound database. The member that applies retention may be
+   * another one, days later. If two write at once, a confirmation is lost, and files stay longer.
+   */
+  private async confirm({ timeline, snapshots }: Begun, snapshot: ArchiveFile): Promise<void> {
+    const { value, reason } = this.soundness!;
+    if (value !== "yes")
+      return this.host.log.warn(HERE, "the snapshot is unconfirmed, and replaces no earlier one", { reason });
+    const listed = new Set(snapshots.map(({ path }) => path));
+    const earlier = (await this.confirmedPaths(timeline)).filter((path) => listed.has(path));
+    const kept = earlier.filter((_, i) => earlier.length < CONFIRMED_MAX || i % 2 === 0);
+    const record: ConfirmedRecord = { snapshots: [...kept, snapshot.path] };
+    await this.archive.writeRecord(`${timeline}/confirmed`, record);
+  }
+
+  private async confirmedPaths(timeline: string): Promise<readonly string[]> {
+    return (await this.readOptional<ConfirmedRecord>(`${timeline}/confirmed`))?.snapshots ?? [];
+  }
+
   private async removeExpired(catalog: Begun): Promise<void> {
-    const { archive, source, host } = this;
+    const { archive, host } = this;
     const { timeline } = catalog;
     const { retentionMs, snapshotIntervalMs } = this.settings;
     const laterMin = Math.ceil(retentionMs / snapshotIntervalMs) - 1;
-    const expiry = planExpiry(catalog, host.nowMs() - retentionMs, laterMin);
+    const sinceMs = host.nowMs() - retentionMs;
+    const due = planExpiry(catalog, sinceMs, laterMin);
+    if (due === undefined || due.expired.length === 0) return;
+    const expiry = planExpiry(catalog, sinceMs, laterMin, await this.confirmedPaths(timeline));
+    if (expiry?.base !== due.base) this.onExpiryFailure(`the snapshot ${due.base.path} is unconfirmed`);
     if (expiry === undefined || expiry.expired.length === 0) return;
-    if (this.soundness?.value !== "yes") this.soundness = await source.isDataSound();
-    const isDataSound = this.soundness;
     // A download is the most expensive evidence, so it is made only if it can decide.
-    const mayDecide = isDataSound.value === "yes" && !this.counters.hasFailedVerification;
-    const isBaseIntact = mayDecide
-      ? await isIntact(archive, expiry.base)
-      : unknown("the snapshot was not read");
+    const isBaseIntact = this.counters.hasFailedVerification
+      ? unknown("the snapshot was not read")
+      : await isIntact(archive, expiry.base);
     if (isBaseIntact.value === "no") await archive.recordDamage(timeline, isBaseIntact.reason);
     // This comes before the record is read, because a retry may write the suspicion in between.
     if (this.hasUnrecordedSuspicion) return this.onExpiryFailure(SUSPICION);
@@ -451,7 +484,7 @@ export class Uploader {
     const check = await archive.lastCheck(timeline);
     this.counters.hasFailedVerification = check.failure !== undefined;
     await this.mustNotSuspectCorruption(timeline);
-    const verdict = mayExpire({ check, isDataSound, isBaseIntact });
+    const verdict = mayExpire({ check, isBaseIntact });
     if (verdict.value !== "yes") return this.onExpiryFailure(verdict.reason);
     await archive.store.remove(expiry.expired.map(({ path }) => path));
     host.log.info(HERE, "removed expired backup files", { timeline, files: expiry.expired.length });
@@ -461,7 +494,7 @@ export class Uploader {
     this.host.log.warn(HERE, "could not remove expired backup files", { error: errorMessage(reason) });
   }
 
-  private async uploadSnapshot(timeline: string, reason: string): Promise<void> {
+  private async uploadSnapshot(timeline: string, reason: string): Promise<ArchiveFile> {
     const { source, host } = this;
     const { last, revision } = await source.openSnapshot();
     try {
@@ -483,9 +516,10 @@ export class Uploader {
         clusterId,
         writer: host.writer,
       };
-      await this.write(timeline, info, this.snapshotChunks(timeline));
+      const snapshot = await this.write(timeline, info, this.snapshotChunks(timeline));
       this.counters.snapshotAtMs = timeMs;
       host.log.info(HERE, "archived a snapshot", { timeline, revision, reason });
+      return snapshot;
     } finally {
       await source.closeSnapshot();
     }

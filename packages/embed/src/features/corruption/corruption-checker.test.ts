@@ -127,6 +127,12 @@ test("the hashes for a backup omit silent peers, and raise no alarm", async () =
   assert.deepEqual([otherHashes.map((other) => other.hash === hash!.hash), alarms], [[false], []]);
 });
 
+test("the hashes for a backup of an empty store include only the peers that confirm it", async () => {
+  const { checker, store } = setUp(CHANGED, SAME);
+  store.keyCount = 0;
+  assert.deepEqual(await checker.collectHashes(), { hash: LOCAL, otherHashes: [LOCAL] });
+});
+
 test("the hashes for a backup include peers that need a minute for a large database", async () => {
   const { checker, member } = setUp(CHANGED);
   const { peerHashes } = member;

@@ -293,8 +293,8 @@ export class CorruptionChecker {
 
   /** The hashes of all members that respond, at one revision. Rejects if the local hash fails. */
   async collectHashes() {
-    const { member } = this;
-    if (this.isAmbiguous || !member.hasPeers()) return { hash: undefined, otherHashes: [] };
+    const { member, isAmbiguous } = this;
+    if (!member.hasPeers()) return { hash: undefined, otherHashes: [] };
     const local = await member.hashStore();
     const timeoutMs = member.requestTimeoutMs + Math.ceil(member.databaseBytes() / HASH_BYTES_PER_MS_MIN);
     let peers = await member.peerHashes(local.hashRevision, timeoutMs);
@@ -303,7 +303,9 @@ export class CorruptionChecker {
       await member.readBarrier();
       peers = await member.peerHashes(local.hashRevision, timeoutMs);
     }
-    return { hash: local, otherHashes: peers.flatMap(({ result }) => result ?? []) };
+    const hashes = peers.flatMap(({ result }) => result ?? []);
+    // Empty stores may differ without corruption, but one that has lost its keys must not pass.
+    return { hash: local, otherHashes: hashes.filter(({ hash }) => !isAmbiguous || hash === local.hash) };
   }
 
   private get isAmbiguous(): boolean {
