@@ -25,7 +25,7 @@ export interface RetentionEvidence {
 }
 
 /**
- * Keeps every point since `sinceMs` restorable. Undefined if no snapshot is that old. `laterMin`
+ * Keeps every point since `sinceMs` restorable. Undefined if there is no such base. `laterMin`
  * snapshots must follow the base, so that a clock that jumps ahead cannot expire the whole history.
  * With `confirmed`, the base must have one of these paths: any other snapshot may be a copy of a
  * corrupt database, however sound the members are now.

@@ -197,6 +197,14 @@ test("an overflow of the backlog is reported as a gap, and followed by a snapsho
   assert.equal(leader.uploader.status.gaps, 1);
 });
 
+test("a gap gets its snapshot although the head cannot be written", async (t) => {
+  const [leader] = await pairOf(settingsOf(t));
+  t.mock.method(leader.archive, "writeHead", () => Promise.reject(new Error("denied")), { times: 1 });
+  await leader.apply(999).finish();
+  await leader.uploader.finish();
+  assert.deepEqual(await ranges(leader.archive), ["1-1,1000-1000"]);
+});
+
 /** A member with snapshots at indexes 1 and 2. Each `advance` makes the next one due. */
 async function expiringMember(t: TestContext) {
   const settings = { ...settingsOf(t), snapshotIntervalMs: 1000, retentionMs: 1000 };

@@ -135,6 +135,7 @@ export class Uploader {
     if (this.uploading !== undefined) return;
     const hasFailed = !(await this.runUpload(isLast));
     // The storage may be full, and then nobody becomes the uploader until files have expired.
+    // A suspicion may be known only to this member.
     const hasWork =
       this.isUploader || ((hasFailed || this.hasUnrecordedSuspicion) && this.current !== undefined);
     if (this.inspecting !== undefined || !hasWork) return;
@@ -208,12 +209,16 @@ export class Uploader {
       const parent = before?.fingerprint ?? UNKNOWN;
       const info = { first, last, revision, timeMs, fingerprint, parent, clusterId, writer: host.writer };
       const head = await this.write(timeline, info, [encodeSegment({ origin: settings.origin, batches })]);
-      await archive.writeHead({ timeline, file: head });
-      if (before === undefined) host.log.info(HERE, "started a backup timeline", { timeline });
-      if (!continues) this.unrestorableSinceMs ||= backlog.pendingSinceMs;
-      // A follower that steps in once must not repeat a snapshot that the leader is uploading.
-      if (!continues || !this.isUploader) this.inspectIn(continues && this.rank > 0 ? 3 : 0);
-      this.moveTo({ timeline, head });
+      try {
+        await archive.writeHead({ timeline, file: head });
+      } finally {
+        // The segment is stored either way, and a retry would not notice the gap before it.
+        if (before === undefined) host.log.info(HERE, "started a backup timeline", { timeline });
+        if (!continues) this.unrestorableSinceMs ||= backlog.pendingSinceMs;
+        // A follower that steps in once must not repeat a snapshot that the leader is uploading.
+        if (!continues || !this.isUploader) this.inspectIn(continues && this.rank > 0 ? 3 : 0);
+        this.moveTo({ timeline, head });
+      }
     }
     this.deferral = undefined;
   }
@@ -471,7 +476,10 @@ export class Uploader {
     const due = planExpiry(catalog, sinceMs, laterMin);
     if (due === undefined || due.expired.length === 0) return;
     const expiry = planExpiry(catalog, sinceMs, laterMin, await this.confirmedPaths(timeline));
-    if (expiry?.base !== due.base) this.onExpiryFailure(`the snapshot ${due.base.path} is unconfirmed`);
+    if (expiry?.base !== due.base)
+      host.log.warn(HERE, "keeping expired backup files, because a snapshot is unconfirmed", {
+        snapshot: due.base.path,
+      });
     if (expiry === undefined || expiry.expired.length === 0) return;
     // A download is the most expensive evidence, so it is made only if it can decide.
     const isBaseIntact = this.counters.hasFailedVerification

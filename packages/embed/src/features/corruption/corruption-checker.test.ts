@@ -127,10 +127,11 @@ test("the hashes for a backup omit silent peers, and raise no alarm", async () =
   assert.deepEqual([otherHashes.map((other) => other.hash === hash!.hash), alarms], [[false], []]);
 });
 
-test("the hashes for a backup of an empty store include only the peers that confirm it", async () => {
-  const { checker, store } = setUp(CHANGED, SAME);
-  store.keyCount = 0;
-  assert.deepEqual(await checker.collectHashes(), { hash: LOCAL, otherHashes: [LOCAL] });
+test("the hashes for a backup of an empty store confirm it only if half of the peers agree", async () => {
+  const [half, minority] = [setUp(CHANGED, SAME), setUp(CHANGED, CHANGED, SAME)];
+  for (const { store } of [half, minority]) store.keyCount = 0;
+  assert.deepEqual(await half.checker.collectHashes(), { hash: LOCAL, otherHashes: [LOCAL] });
+  assert.deepEqual(await minority.checker.collectHashes(), { hash: LOCAL, otherHashes: [] });
 });
 
 test("the hashes for a backup include peers that need a minute for a large database", async () => {

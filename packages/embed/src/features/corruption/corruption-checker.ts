@@ -304,8 +304,10 @@ export class CorruptionChecker {
       peers = await member.peerHashes(local.hashRevision, timeoutMs);
     }
     const hashes = peers.flatMap(({ result }) => result ?? []);
-    // Empty stores may differ without corruption, but one that has lost its keys must not pass.
-    return { hash: local, otherHashes: hashes.filter(({ hash }) => !isAmbiguous || hash === local.hash) };
+    if (!isAmbiguous) return { hash: local, otherHashes: hashes };
+    // Empty stores may differ without corruption, so peers can confirm one, but not refute it.
+    const equal = hashes.filter(({ hash }) => hash === local.hash);
+    return { hash: local, otherHashes: 2 * equal.length < hashes.length ? [] : equal };
   }
 
   private get isAmbiguous(): boolean {
