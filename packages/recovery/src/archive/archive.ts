@@ -34,7 +34,7 @@ import {
   UNENCRYPTED,
 } from "./catalog.ts";
 import { DirectoryStore } from "./directory-store.ts";
-import { DamageError, StorageError } from "./errors.ts";
+import { DamageError, ignoreDamage, StorageError } from "./errors.ts";
 import type { Chunks, ObjectStore } from "./object-store.ts";
 
 const FORMAT = 2;
@@ -324,10 +324,6 @@ export async function concatenated(content: Chunks, bytesMax: number): Promise<B
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
-}
-
-function ignoreDamage(error: unknown): undefined {
-  if (!(error instanceof DamageError)) throw error;
 }
 
 async function openStore(location: string): Promise<ObjectStore> {

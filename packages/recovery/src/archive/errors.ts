@@ -17,5 +17,10 @@ export class DamageError extends Error {
   }
 }
 
+/** Makes a damaged or forged record count as missing, and throws any other error. */
+export function ignoreDamage(error: unknown): undefined {
+  if (!(error instanceof DamageError)) throw error;
+}
+
 /** The storage did not deliver what was asked for. */
 export class StorageError extends Error {}

@@ -32,7 +32,7 @@ import {
   isBegun,
   isEncrypted,
 } from "../archive/catalog.ts";
-import { DamageError } from "../archive/errors.ts";
+import { ignoreDamage } from "../archive/errors.ts";
 import { isIntact, type SnapshotRequest } from "../archive/upkeep.ts";
 import { mayExpire, planExpiry } from "../decisions/retention.ts";
 import {
@@ -352,18 +352,13 @@ export class Uploader {
     if (this.inspectAfter.hasPassed) return await this.inspect(timeline);
     // After a failure, `tick` has scheduled the retry, and a request does not advance it.
     if (this.counters.hasFailedSnapshot) return;
-    const request = await this.readOptional<SnapshotRequest>(`${timeline}/request`).catch((error) =>
-      this.onFailure(error),
-    );
+    const request = await this.readRequest(timeline).catch((error) => this.onFailure(error));
     if (request && request.timeMs !== this.seenRequestMs) await this.inspect(timeline);
   }
 
-  /** A forged record counts as missing, because it must not stop the snapshots that are due. */
-  private readOptional<T extends SnapshotRequest | ConfirmedRecord>(path: string): Promise<T | undefined> {
-    return this.archive.readRecord<T>(path).catch((error) => {
-      if (!(error instanceof DamageError)) throw error;
-      return undefined;
-    });
+  private readRequest(timeline: string): Promise<SnapshotRequest | undefined> {
+    // A forged request must not stop the snapshots that are due anyway.
+    return this.archive.readRecord<SnapshotRequest>(`${timeline}/request`).catch(ignoreDamage);
   }
 
   private async inspect(timeline: string): Promise<void> {
@@ -379,7 +374,7 @@ export class Uploader {
       return this.inspectIn(2);
     }
     const check = await archive.lastCheck(timeline);
-    const request = await this.readOptional<SnapshotRequest>(`${timeline}/request`);
+    const request = await this.readRequest(timeline);
     counters.snapshotAtMs = catalog.snapshots.at(-1)?.timeMs ?? 0;
     counters.verifiedAtMs = check.passedAtMs;
     counters.hasFailedVerification = check.failure !== undefined;
@@ -464,7 +459,10 @@ export class Uploader {
   }
 
   private async confirmedPaths(timeline: string): Promise<readonly string[]> {
-    return (await this.readOptional<ConfirmedRecord>(`${timeline}/confirmed`))?.snapshots ?? [];
+    const record = await this.archive
+      .readRecord<ConfirmedRecord>(`${timeline}/confirmed`)
+      .catch(ignoreDamage);
+    return record?.snapshots ?? [];
   }
 
   private async removeExpired(catalog: Begun): Promise<void> {
