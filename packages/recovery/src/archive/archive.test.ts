@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
+import { EventEmitter, once } from "node:events";
 import {
   chownSync,
   existsSync,
@@ -16,6 +17,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
 import { generateIdentity, identityToRecipient } from "age-encryption";
@@ -78,6 +80,51 @@ test("a wrong private key is not damage", async (t) => {
     read(other),
     (error: Error) => !(error instanceof DamageError) && /intact/.test(error.message),
   );
+});
+
+test("a read closes its downloads, whether it succeeds, fails or is abandoned", async (t) => {
+  const identity = await generateIdentity();
+  const encryption = { secret, identities: [identity], recipients: [await identityToRecipient(identity)] };
+  const wrongKey = { ...encryption, identities: [await generateIdentity()] };
+  for (const keys of [{ secret }, encryption, wrongKey]) {
+    const { archive, file, path } = await archiveOf(t, keys, [randomBytes(1_000_000)]);
+    const get = t.mock.method(archive.store, "get");
+    const stored = readFileSync(path);
+    const damagedAt = (at: number) => Buffer.from(stored).fill(stored[at]! ^ 1, at, at + 1);
+    const extended = Buffer.concat([stored, Buffer.alloc(1_000_000)]);
+    for (const variant of [stored, damagedAt(0), damagedAt(100), damagedAt(500_000), extended])
+      for (const isAbandoned of [false, true]) {
+        writeFileSync(path, variant);
+        get.mock.resetCalls();
+        const read = async () => {
+          for await (const _ of archive.read(file, () => {})) if (isAbandoned) break;
+        };
+        await Promise.allSettled([read()]);
+        assert.ok(get.mock.callCount() > 0);
+        for (const { result } of get.mock.calls) {
+          const stream = (await result) as Readable;
+          if (!stream.closed) await new Promise((resolve) => stream.once("close", resolve));
+        }
+      }
+  }
+});
+
+test("a reader can abandon a download that has stalled", async (t) => {
+  const { archive, file, path } = await archiveOf(t, { secret }, [randomBytes(200_000)]);
+  const events = new EventEmitter();
+  const stalled = once(events, "stall");
+  async function* stalling() {
+    yield readFileSync(path).subarray(0, 10_000);
+    events.emit("stall");
+    await new Promise(() => {});
+  }
+  t.mock.method(archive.store, "get", async () => stalling());
+  await assert.rejects(async () => {
+    for await (const _ of archive.read(file, () => {})) {
+      await stalled;
+      throw new Error("no space");
+    }
+  }, /no space/);
 });
 
 test("a file under another name, or from a writer without the secret, is ignored", async (t) => {

@@ -181,7 +181,7 @@ export class Archive {
     return head;
   }
 
-  /** Writes the record `head`. A segment counts as archived only after this call. */
+  /** Writes the record `head`. Only after this call does a reader notice the loss of `segment`. */
   async writeHead(segment?: Head["segment"]): Promise<void> {
     await this.writeRecord(HEAD, { format: FORMAT, segment });
   }
@@ -275,6 +275,11 @@ export class Archive {
       // A second download tells a bad file from a bad key and from a bad transfer.
       await this.authenticate(file);
       throw new Error(`cannot read ${file.path}, although it is intact: ${errorMessage(error)}`);
+    } finally {
+      // age does not cancel its input when it rejects a header. An open download would hold a
+      // connection to S3, or a file handle, whose garbage collection throws on Node 26. A download
+      // that stalls or fails to close must not delay or replace the reader's own result.
+      downloaded.return().catch(() => {});
     }
   }
 
@@ -347,7 +352,7 @@ async function* gzipped(chunks: Chunks | readonly Uint8Array[]): Chunks {
   }
 }
 
-async function* observed(chunks: Chunks, observe: (chunk: Uint8Array) => unknown): Chunks {
+async function* observed(chunks: Chunks, observe: (chunk: Uint8Array) => unknown) {
   for await (const chunk of chunks) {
     observe(chunk);
     yield chunk;
