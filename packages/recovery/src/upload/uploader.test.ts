@@ -205,6 +205,18 @@ test("a gap gets its snapshot although the head cannot be written", async (t) =>
   assert.deepEqual(await ranges(leader.archive), ["1-1,1000-1000"]);
 });
 
+test("a gap gets its snapshot although the response to the next segment is lost", async (t) => {
+  const [leader] = await pairOf(settingsOf(t));
+  const { archive } = leader;
+  const write = archive.write.bind(archive);
+  const loseResponse: Archive["write"] = (...args) =>
+    write(...args).then(() => Promise.reject(new Error("reset")));
+  t.mock.method(archive, "write", loseResponse, { times: 1 });
+  await leader.apply(999).finish();
+  await leader.uploader.finish();
+  assert.deepEqual(await ranges(archive), ["1-1,1000-1000"]);
+});
+
 /** A member with snapshots at indexes 1 and 2. Each `advance` makes the next one due. */
 async function expiringMember(t: TestContext) {
   const settings = { ...settingsOf(t), snapshotIntervalMs: 1000, retentionMs: 1000 };

@@ -195,9 +195,8 @@ export class Uploader {
       const before = this.current?.head;
       const { last, revision, timeMs, fingerprint } = batches.at(-1)!;
       const { first } = batches[0]!;
-      const continues = before !== undefined && first <= before.last + 1;
       // A leader that has restarted may lack entries that a follower still has.
-      const mayDefer = !continues && !isUrgent && (this.rank > 0 || before !== undefined);
+      const mayDefer = !this.continuesHead(first) && !isUrgent && (this.rank > 0 || before !== undefined);
       if (mayDefer) {
         const isWaiting = this.defer(this.rank > 0 ? 2 : 1);
         if (isWaiting) return;
@@ -209,18 +208,23 @@ export class Uploader {
       const parent = before?.fingerprint ?? UNKNOWN;
       const info = { first, last, revision, timeMs, fingerprint, parent, clusterId, writer: host.writer };
       const head = await this.write(timeline, info, [encodeSegment({ origin: settings.origin, batches })]);
-      try {
-        await archive.writeHead({ timeline, file: head });
-      } finally {
-        // The segment is stored either way, and a retry would not notice the gap before it.
-        if (before === undefined) host.log.info(HERE, "started a backup timeline", { timeline });
-        if (!continues) this.unrestorableSinceMs ||= backlog.pendingSinceMs;
-        // A follower that steps in once must not repeat a snapshot that the leader is uploading.
-        if (!continues || !this.isUploader) this.inspectIn(continues && this.rank > 0 ? 3 : 0);
-        this.moveTo({ timeline, head });
-      }
+      await archive.writeHead({ timeline, file: head }).finally(() => this.onSegmentStored(timeline, head));
     }
     this.deferral = undefined;
+  }
+
+  /** Moves to a segment that this member has written, and schedules the snapshot that a gap needs. */
+  private onSegmentStored(timeline: string, head: ArchiveFile): void {
+    if (this.current === undefined) this.host.log.info(HERE, "started a backup timeline", { timeline });
+    const continues = this.continuesHead(head.first);
+    if (!continues) this.unrestorableSinceMs ||= this.backlog.pendingSinceMs;
+    // A follower that steps in once must not repeat a snapshot that the leader is uploading.
+    if (!continues || !this.isUploader) this.inspectIn(continues && this.rank > 0 ? 3 : 0);
+    this.moveTo({ timeline, head });
+  }
+
+  private continuesHead(first: number): boolean {
+    return this.current !== undefined && first <= this.current.head.last + 1;
   }
 
   /**
@@ -289,7 +293,10 @@ export class Uploader {
         this.conflictIndex = last;
         this.inspectIn(0);
       }
-    this.moveTo(head && { timeline, head });
+    // An upload that was reported as failed may have stored its file.
+    if (head?.writer === this.host.writer && head.last > (current?.head.last ?? 0))
+      this.onSegmentStored(timeline, head);
+    else this.moveTo(head && { timeline, head });
     // Batches are dropped here and not right after their upload, because the loop above must first
     // compare them with what other members have uploaded meanwhile.
     backlog.dropArchived();
