@@ -99,7 +99,10 @@ test("a read closes its downloads, whether it succeeds, fails or is abandoned", 
         const read = async () => {
           for await (const _ of archive.read(file, () => {})) if (isAbandoned) break;
         };
-        await Promise.allSettled([read()]);
+        if (variant === stored) await (keys === wrongKey ? assert.rejects(read(), /intact/) : read());
+        // A reader that leaves after one chunk may or may not have reached the damage.
+        else if (isAbandoned) await read().catch((error) => assert.ok(error instanceof DamageError));
+        else await assert.rejects(read(), DamageError);
         assert.ok(get.mock.callCount() > 0);
         for (const { result } of get.mock.calls) {
           const stream = (await result) as Readable;
